@@ -16,6 +16,7 @@ import type { ReasonCode } from './catalogue/reason-codes.ts'
 import type { OperationStats } from '../src/history/operation-stats.ts'
 import type { LinearizabilityOptions } from './linearizability/check-linearizability.ts'
 import type { ResultTypes } from './result-types.ts'
+import type { KnownCause } from './known-source.ts'
 
 export type Verdict = 'valid' | 'invalid' | 'unknown'
 
@@ -128,14 +129,11 @@ export interface Finding {
   readonly clientBug?: string
   /** A bug of a client library explains the finding, if the plan passes without the faults that silenced these. */
   readonly suspected?: {
-    readonly known: NonNullable<Finding['known']>
+    readonly known: KnownCause
     readonly connections: readonly SilentConnection[]
   }
-  /**
-   * Only for `known`: the `--fix` switch that corrects the behaviour, or the client library that has the fault, and
-   * where it is documented.
-   */
-  readonly known?: { readonly mend: string; readonly link: string }
+  /** Only for the status `known`. */
+  readonly known?: KnownCause
 }
 
 export interface CheckResult {

@@ -1,10 +1,15 @@
-/** Tells the two sources of a `known` finding apart: a known Kafka issue, or a known bug of a client library. */
-import type { Finding } from './contract.ts'
+/** The two sources of a `known` finding: a known Kafka issue, or a known bug of a client library. */
 
-type Known = Pick<NonNullable<Finding['known']>, 'mend'>
+export const KNOWN_SOURCES = ['kafka', 'client'] as const
+type KnownSource = (typeof KNOWN_SOURCES)[number]
 
-/** A client is named with its version, `kafkajs 2.2.4`, also in stored results; the id of a fix is one word. */
-export const isClientBug = ({ mend }: Known): boolean => mend.includes(' ')
+export interface KnownCause {
+  readonly source: KnownSource
+  /** The `--fix` switch that corrects Kafka, or the client library with its version, such as `kafkajs 2.2.4`. */
+  readonly fix: string
+  /** Where it is documented. */
+  readonly link: string
+}
 
-export const sourceOf = (known: Known): string =>
-  isClientBug(known) ? 'known bug of a client library' : 'known Kafka issue'
+export const sourceText = (source: KnownSource): string =>
+  source === 'client' ? 'known bug of a client library' : 'known Kafka issue'

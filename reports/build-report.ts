@@ -3,7 +3,6 @@ import { findAnomaly } from '../checkers/anomalies.ts'
 import type { Cause } from '../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../checkers/contract.ts'
 import { GUARANTEES } from '../checkers/guarantees.ts'
-import { isClientBug } from '../checkers/known-source.ts'
 import { formatTime } from '../src/base/time.ts'
 import type { Operation } from '../src/history/operation.ts'
 import { needsOf } from '../src/plan/needs.ts'
@@ -152,9 +151,9 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(finding?.status === 'bad' && finding.isClusterBug === true ? { isClusterBug: true } : {}),
     ...(finding?.known === undefined
       ? {}
-      : isClientBug(finding.known)
+      : finding.known.source === 'client'
         ? { isClientBug: true }
-        : { knownIssue: finding.known.mend }),
+        : { knownIssue: finding.known.fix }),
     ...(clusterNote === undefined ? {} : { clusterNote }),
     excuse: finding?.status === 'allowed' || finding?.status === 'known' ? finding.status : null,
     whatBroke: finding?.title ?? (whyUnknown === undefined ? 'Nothing broke.' : `No verdict: ${whyUnknown}`),
@@ -227,8 +226,7 @@ function howSure({ finding, reproduced, digests }: ReportInput): string[] {
   ]
   if (finding?.status === 'allowed')
     sentences.push('This configuration allows the anomaly: it is shown as a witness, not as a failure.')
-  if (finding?.known !== undefined && !isClientBug(finding.known))
-    sentences.push('Replaying the plan with the named fix removes the anomaly.')
+  if (finding?.known?.source === 'kafka') sentences.push('Replaying the plan with the named fix removes the anomaly.')
   return sentences
 }
 

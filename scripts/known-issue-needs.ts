@@ -33,7 +33,7 @@ async function needsIn(name: string, id: string): Promise<IssueNeeds | undefined
   const { plan } = readPlanFile(fileURLToPath(new URL(`../test/corpus/${name}.trial.json`, import.meta.url)))
   const workload = findWorkload(plan.workload)!
   const result = await runAttributed(plan, workload, { coverage: false })
-  const own = result.findings.filter(({ known }) => known?.mend === id)
+  const own = result.findings.filter(({ known }) => known?.fix === id)
   const finding: Finding | undefined = own.find(one => !isOfMonitor(one)) ?? own[0]
   if (finding === undefined) return undefined
   const options = { ...BUDGETS, coverage: false, keepsServers: true }

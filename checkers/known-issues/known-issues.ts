@@ -173,5 +173,5 @@ export function asKnown(finding: Finding, suspect: Suspect, others: readonly str
     ...events.slice(0, 2).map(({ text, time, event }) => ({ text, time, event, isCause: true as const })),
     ...rest,
   ]
-  return { ...finding, status: 'known', steps, known: { mend: suspect.issue, link: suspect.link } }
+  return { ...finding, status: 'known', steps, known: { source: 'kafka', fix: suspect.issue, link: suspect.link } }
 }

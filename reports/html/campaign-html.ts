@@ -2,7 +2,7 @@
  * The HTML page of a campaign: each distinct failure with its story and a link to its report, results by workload,
  * speed, and what the trials reached and never reached. It has no script.
  */
-import { sourceOf } from '../../checkers/known-source.ts'
+import { type KnownCause, sourceText } from '../../checkers/known-source.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
@@ -39,14 +39,12 @@ export interface CampaignPage {
     readonly report?: string | undefined
     readonly command?: string
   }[]
-  readonly known: readonly {
+  readonly known: readonly (KnownCause & {
     readonly anomaly: string
-    readonly mend: string
-    readonly link: string
     readonly seed: string
     readonly command?: string
     readonly workload: string
-  }[]
+  })[]
   readonly workloads: { readonly [workload: string]: ResultCounts }
   /** Further columns for the workloads that are no services. */
   readonly rows?: readonly WorkloadRow[]
@@ -225,7 +223,7 @@ function resultsHtml(page: CampaignPage): string {
 ${workloadsHtml(page)}${belowRows.map(line => `<p>${sentence(line)}</p>`).join('')}
 <p>${timeSpan(virtualSeconds * 1000)} of virtual time${speed}.</p>
 ${unknownTrials.length === 0 ? '' : `<h3>Unknown</h3><ul>${unknownTrials.map(unknownHtml).join('')}</ul>`}
-${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})${commandHtml(command)}</li>`).join('')}</ul>`}
+${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, source, fix, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, fix)} (${sourceText(source)})${commandHtml(command)}</li>`).join('')}</ul>`}
 </section>`
 }
 

@@ -46,7 +46,7 @@ async function run({ index, follows }: Order): Promise<Ending> {
       bad.length > 0
         ? { ...failureOf(bad), ...(failure?.followed && { isFollowed: true }) }
         : { by: 'unknown', what: whyUnknown(result)?.reason ?? '' }
-    const known = [...new Set(result.findings.flatMap(finding => finding.known?.mend ?? []))]
+    const known = [...new Set(result.findings.flatMap(finding => finding.known?.fix ?? []))]
     ending = { name, digest: result.digests.events, known, ...(result.verdict === 'valid' ? {} : { failed }) }
   } catch (error) {
     ending = { name, digest: '', failed: { by: 'crash', what: `the harness failed: ${String(error)}`.slice(0, 240) } }

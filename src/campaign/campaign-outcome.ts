@@ -9,6 +9,7 @@ import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 import { reasonLine, type UnknownReason } from '../../checkers/verdict.ts'
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
+import type { KnownCause } from '../../checkers/known-source.ts'
 
 export interface CampaignOutcome {
   readonly totals: CampaignTotals
@@ -34,7 +35,7 @@ export interface CampaignOutcome {
   readonly unknownTrials: readonly UnknownTrial[]
   readonly known: readonly KnownIssueFinding[]
   /** Findings of folded trials (folded-trials.ts), which `known` does not list, by their fix. */
-  readonly unlistedKnown?: { readonly [mend: string]: number }
+  readonly unlistedKnown?: { readonly [fix: string]: number }
   /** Null: unknown, as for shards that ran at the same time. */
   readonly wallSeconds: number | null
   readonly campaign: CampaignName
@@ -120,12 +121,10 @@ export interface UnknownTrial {
  * A known issue of Kafka that occurred in a trial, with its fix (the switch that corrects it) and a link to its
  * description.
  */
-export interface KnownIssueFinding {
+export interface KnownIssueFinding extends KnownCause {
   readonly seed: string
   readonly workload: string
   readonly anomaly: string
-  readonly mend: string
-  readonly link: string
   readonly command?: string
 }
 

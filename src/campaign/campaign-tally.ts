@@ -73,8 +73,7 @@ export class CampaignTally {
       this.trials.set(one, { index: trial.pass === undefined ? trial.index : 0, ...replayed })
     if (failure !== undefined) this.found.push(failure, ...(trial.furtherFailures ?? []))
     if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
-    for (const { anomaly, mend, link } of trial.known)
-      this.known.push({ seed, workload, anomaly, mend, link, ...replayed })
+    for (const known of trial.known) this.known.push({ seed, workload, ...known, ...replayed })
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
       const repeated = {

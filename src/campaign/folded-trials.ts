@@ -35,7 +35,7 @@ export function foldTrial(into: Sums, trial: TrialRecord): void {
   addToTotals(totalsOf(into, trial.workload), trial)
   const found = trial.failure ?? trial.clusterBug
   if (found !== undefined) addCounts(into.failures, { [found.reason]: 1 })
-  for (const { mend } of trial.known) addCounts(into.known, { [mend]: 1 })
+  for (const { fix } of trial.known) addCounts(into.known, { [fix]: 1 })
 }
 
 export function addSums(into: Sums, more: Sums): void {

@@ -131,9 +131,9 @@ export class RowTrials {
   private add(summary: TrialSummary, planOf: () => Plan): void {
     addToTotals(this.totals, summary)
     if (summary.failure !== undefined) this.failures.push(summary.failure)
-    for (const [id, link] of new Map(summary.known.map(({ mend, link: url }) => [mend, url]))) {
+    for (const [id, link] of new Map(summary.known.map(({ fix, link: url }) => [fix, url]))) {
       const { anomalies = [], trials = 0, first = planOf() } = this.issues.get(id) ?? {}
-      const seen = summary.known.filter(({ mend }) => mend === id).map(({ anomaly }) => anomaly)
+      const seen = summary.known.filter(({ fix }) => fix === id).map(({ anomaly }) => anomaly)
       this.issues.set(id, { id, link, anomalies: [...new Set([...anomalies, ...seen])], trials: trials + 1, first })
     }
   }

@@ -24,6 +24,15 @@ export interface StoredEntity {
 export type SendOperation = Extract<PlanOperation, { f: 'send' }>
 export type InputOperation = Extract<PlanOperation, { f: 'send' | 'request' }>
 
+/**
+ * The position of a send's feed in the `feeds` of its service. Plans and the header `id` store it as `size`, because
+ * only the records of other workloads have padding.
+ */
+export const feedIndexOf = ({ size }: Pick<SendOperation, 'size'>): number => size
+
+/** The field of a send for which `feedIndexOf` returns this index. */
+export const toFeed = (feedIndex: number): Pick<SendOperation, 'size'> => ({ size: feedIndex })
+
 /** The part of a user's workload that knows the contents of records and requests. */
 export interface WorkloadInput {
   /** Stores generated values in the operations that need them. @throws TrialError('config') */

@@ -78,7 +78,7 @@ export type Deployment = 'running' | 'first'
 
 /** An operation of a client. `at` counts from when the topics exist. */
 export type PlanOperation = { readonly id: number; readonly at: Micros; readonly client: string } &
-  /** `size`: length of the padding in the payload, in bytes; a tombstone has no payload. */
+  /** `size`: bytes of padding in the payload, which a tombstone lacks. For a service, see `feedIndexOf`. */
   (
     | {
         readonly f: 'send'

@@ -16,7 +16,7 @@ import { observeSimulated, refused } from './observe.ts'
 import { withLinesAccepted } from './proposed-lines.ts'
 import type { Switches } from '../config/switches.ts'
 import { groupBy } from '../base/group-by.ts'
-import { inputGroups, isEntityStep, isSingleSend } from '../config/input.ts'
+import { inputGroups, isEntityStep, isSingleSend, toFeed } from '../config/input.ts'
 import { entitiesOf, firstKinds, hasOnlyLaterSteps } from './records/draft-entities.ts'
 import type { MetadataMode } from '../config/cluster.ts'
 
@@ -106,8 +106,8 @@ function planOf(
     FIRST_SEND_US + index * gapUs + (index >= first && laterTopics.length > 0 ? PAUSE_US : 0)
   const sends = plan.operations.filter(isSingleSend).map((send, index) => {
     const later = laterTopics[Math.floor((index - first) / LATER_RECORDS)]
-    const size = later === undefined ? Math.floor(index / each) % topics.length : topics.indexOf(later)
-    return { ...send, topic: topics[size]!, size, at: timeOf(index) }
+    const feedIndex = later === undefined ? Math.floor(index / each) % topics.length : topics.indexOf(later)
+    return { ...send, topic: topics[feedIndex]!, ...toFeed(feedIndex), at: timeOf(index) }
   })
   const others = [...wholeEntities(plan), ...requestsOf(workload, plan)].map((operation, index) => ({
     ...operation,

@@ -30,7 +30,7 @@ function ownReason(finding: Finding, hasGeneratedValues = false): string {
 }
 
 export function sameReason(workload: string, a: Finding, b: Finding, hasGeneratedValues = false): boolean {
-  if (!sameAnomaly(a, b) || a.known?.mend !== b.known?.mend || a.isClusterBug !== b.isClusterBug) return false
+  if (!sameAnomaly(a, b) || a.known?.fix !== b.known?.fix || a.isClusterBug !== b.isClusterBug) return false
   return !isOfUser(workload, a) || ownReason(a, hasGeneratedValues) === ownReason(b, hasGeneratedValues)
 }
 

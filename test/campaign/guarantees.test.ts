@@ -182,7 +182,7 @@ describe('in ZooKeeper mode', () => {
     const asked = zookeeperRow('last-replica-standing')
     const { verdict, witness } = await outcomeOf(asked)
     expect(verdict).toBe('witnessed')
-    expect(witness!.finding).toMatchObject({ status: 'known', known: { mend: 'last-replica-standing' } })
+    expect(witness!.finding).toMatchObject({ status: 'known', known: { fix: 'last-replica-standing' } })
     expect(witness!.plan.faults.filter(({ action }) => losesData(action))).toHaveLength(1)
     const withKraft = await outcomeOf({ ...asked, metadata: 'kraft' }, { isFresh: true, maxSearchTrials: 20 })
     expect(withKraft).toMatchObject({ verdict: 'missing', missedMarks: [] })

@@ -115,7 +115,9 @@ it('the built-in workloads pass within eight lines, and name the faults and the 
   const properties = Object.fromEntries(BUILT_IN_WORKLOADS.map(({ name, property }) => [name, property!]))
   const [idle, ...names] = Object.keys(properties)
   const totals = { ...ONE_TRIAL, marks: { 'fault crash': 2 } }
-  const known = [{ seed: 'a', workload: 'bank', anomaly: 'duplicate', mend: 'KAFKA-20742', link: '' }]
+  const known = [
+    { seed: 'a', workload: 'bank', anomaly: 'duplicate', source: 'kafka' as const, fix: 'KAFKA-20742', link: '' },
+  ]
   const screen = screenOf({}, { properties, known, workloads: Object.fromEntries(names.map(name => [name, totals])) })
   expect(screen.length).toBeLessThanOrEqual(7)
   expect(textOf(screen)).toMatch(

@@ -99,7 +99,7 @@ describe('a ZooKeeper server with a damaged disk', LONG, () => {
     expect((await run(faults)).skipped).toEqual([0])
     const { verdict, findings } = await run(faults, { beyondBudget: true })
     expect(verdict).toBe('valid')
-    expect(findings.map(({ anomaly, known }) => [anomaly, known?.mend])).toEqual([
+    expect(findings.map(({ anomaly, known }) => [anomaly, known?.fix])).toEqual([
       ['divergent-znodes', 'served-beyond-crc'],
     ])
   })

@@ -16,7 +16,7 @@ it('explains the known issue, and calls the run valid', LONG, async () => {
   expect(run.finding).toBeUndefined()
   const { badge, anomaly, excuse, whatBroke, whatHappened } = run.model.verdict
   expect({ badge, anomaly, excuse }).toEqual({ badge: 'VALID', anomaly: 'valid', excuse: 'known' })
-  expect(run.model.verdict.knownIssue).toBe(run.result.findings.find(({ known }) => known)!.known!.mend)
+  expect(run.model.verdict.knownIssue).toBe(run.result.findings.find(({ known }) => known)!.known!.fix)
   expect(whatBroke).toMatch(/missed tombstone/)
   expect(whatHappened.length).toBeGreaterThan(2)
 })

@@ -262,7 +262,7 @@ describe('building a report', () => {
       anomaly: 'unseen',
       status: 'known',
       title: 'Unseen.',
-      known: { mend: 'm', link: 'https://x' },
+      known: { source: 'kafka', fix: 'm', link: 'https://x' },
     }
     expect(built({ findings: [FINDING, allowed, allowed, known] }).verdict.seenButAllowed).toEqual([
       { anomaly: 'duplicate', count: 2, status: 'allowed', note: 'Twice.' },

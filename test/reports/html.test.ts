@@ -56,7 +56,8 @@ describe('the page of a campaign', () => {
       known: [
         {
           anomaly: `${text}unseen`,
-          mend: `${text}KAFKA-1`,
+          source: 'kafka',
+          fix: `${text}KAFKA-1`,
           link: 'https://issues.apache.org/jira/browse/KAFKA-1',
           seed: `${text}k`,
           workload: `${text}w`,

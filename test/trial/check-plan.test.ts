@@ -30,9 +30,7 @@ describe('two known issues that lead to one anomaly', () => {
     expect(await left([FORGOTTEN, SHORTENED])).toBe(0)
     const { verdict, findings } = await runAttributed(plan, userActions, {})
     expect(verdict).toBe('valid')
-    expect([...new Set(findings.map(({ status, known }) => `${status} ${known?.mend}`))]).toEqual([
-      `known ${FORGOTTEN}`,
-    ])
+    expect([...new Set(findings.map(({ status, known }) => `${status} ${known?.fix}`))]).toEqual([`known ${FORGOTTEN}`])
     expect(findings[0]!.steps.at(-1)!.text).toBe(
       `With this corrected, ${SHORTENED} still causes the anomaly, and nothing else does.`,
     )
@@ -72,7 +70,7 @@ it('what is known of a plan is known of what it shrinks to, by the same fix', NI
     { plan: whole, workload: userActions, result: first, finding: known },
     { shrinkBudget: 12 },
   )
-  expect(finding).toMatchObject({ anomaly: 'duplicate', status: 'known', known: { mend: SHORTENED } })
+  expect(finding).toMatchObject({ anomaly: 'duplicate', status: 'known', known: { fix: SHORTENED } })
   expect(after.operations).toBeLessThan(before.operations)
 })
 

@@ -22,7 +22,7 @@ variants.each([
     const { verdict, marks, findings } = await runAttributed(plan, workload, {})
     expect(verdict).toBe('valid')
     if ((marks[mark] ?? 0) > 0)
-      attributed = findings.flatMap(({ anomaly, known: by }) => (by === undefined ? [] : [`${anomaly} by ${by.mend}`]))
+      attributed = findings.flatMap(({ anomaly, known: by }) => (by === undefined ? [] : [`${anomaly} by ${by.fix}`]))
   }
   expect([...new Set(attributed)]).toEqual([known])
 })

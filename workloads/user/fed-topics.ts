@@ -22,6 +22,7 @@ import { isFiller } from '../../src/kafka/protocol/records/filler.ts'
 import { EXPIRED_INPUT } from './expired-records.ts'
 import { partitionName } from '../../src/base/names/partition-name.ts'
 import { REPEATED_EVENTS } from '../clients/repeated-events.ts'
+import { toFeed } from '../../src/config/input.ts'
 
 export interface UserTopic {
   readonly name: string
@@ -100,10 +101,10 @@ export function feederSpec(shape: WorkloadShape, host: string, given: Partial<Pr
   }
 }
 
-/** A topic to fill. `size`: passed to the function that makes the values, which gets no name of a topic. */
+/** A topic to fill. `feedIndex`: passed to the function that makes the values, which gets no name of a topic. */
 export interface FedTopic {
   readonly name: string
-  readonly size?: number
+  readonly feedIndex?: number
 }
 
 /** @param range least and largest number of records */
@@ -126,7 +127,7 @@ export function drawSends(
         { nil: null, freq: 4 },
       ),
     })
-    .map(drawn => ({ ...drawn, size: topics.find(({ name }) => name === drawn.topic)?.size ?? 0 }))
+    .map(drawn => ({ ...drawn, ...toFeed(topics.find(({ name }) => name === drawn.topic)?.feedIndex ?? 0) }))
   return fc.array(send, operationCount(shape, { closeUp: range, full: range }))
 }
 

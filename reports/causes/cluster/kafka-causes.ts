@@ -25,7 +25,7 @@ const OF_DURABILITY: readonly unknown[] = ['no-loss', 'read-stays', 'monotonic-e
 
 export function kafkaCauses(run: FailedRun): Cause[] {
   const { finding, plan } = run
-  if (finding.known !== undefined) return knownIssueCauses(finding.known.mend, needsOf(plan, finding.anomaly))
+  if (finding.known !== undefined) return knownIssueCauses(finding.known.fix, needsOf(plan, finding.anomaly))
   if (finding.isUsers === true) return []
   if (finding.anomaly === 'writes-stopped') return [stopCause(plan, run.faults ?? [], finding)]
   if (finding.anomaly === 'expired-early') {

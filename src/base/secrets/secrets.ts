@@ -18,7 +18,7 @@ interface Secret extends SecretForm {
 const MIN_CUT_LENGTH = 8
 
 /** Fields by which code tells things apart. A password that happens to be `crash` must not change them. */
-const DISCRIMINATOR = /^(?:kind|type|f|phase|role|state|status|verdict|anomaly|checkers?|guarantee|owed|mend)$/
+const DISCRIMINATOR = /^(?:kind|type|f|phase|role|state|status|verdict|anomaly|checkers?|guarantee|owed|fix|source)$/
 const WORD = /^[a-z]+(?:-[a-z]+)*$/i
 
 /** A service may obtain a new token for each record, and every search takes longer with each of them. */

@@ -166,13 +166,13 @@ export class Journal {
       ...(found === undefined ? [] : [`failure ${found.reason}`]),
       ...(trial.verdict === 'unknown' ? [`unknown ${shapeOf(trial.reason ?? '')}`] : []),
       ...(trial.nondeterminism === undefined ? [] : ['nondeterminism']),
-      ...trial.known.map(({ mend }) => `known ${mend}`),
+      ...trial.known.map(({ fix }) => `known ${fix}`),
     ]
     const seen = (kind: string): number => this.kinds.get(kind) ?? 0
     const isFirstOfItsKind = kinds.some(kind => seen(kind) === 0)
     const isNeeded = found?.isRepeated === false || (isFirstOfItsKind && (trial.crash ?? trial.mistake) !== undefined)
     const hasRoom = this.exampleCount < MAX_EXAMPLES && kinds.some(kind => seen(kind) < MAX_EXAMPLES_OF_KIND)
-    if (!isNeeded && !hasRoom && !trial.known.some(({ mend }) => seen(`known ${mend}`) === 0)) return false
+    if (!isNeeded && !hasRoom && !trial.known.some(({ fix }) => seen(`known ${fix}`) === 0)) return false
     this.exampleCount++
     for (const kind of new Set(kinds)) this.kinds.set(kind, seen(kind) + 1)
     return true

@@ -16,6 +16,7 @@ import { VALUE_EXEMPTIONS } from '../../../checkers/exemptions.ts'
 import { RUN_KINDS } from '../../plan/conditions/run-list.ts'
 import { seedOriginSchema } from '../../stored/seeds/seed-origin.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { KNOWN_SOURCES } from '../../../checkers/known-source.ts'
 
 export const countsSchema = z.record(z.string(), z.number())
 const statsSchema = z.record(z.string(), z.object({ ok: count, fail: count, info: count }))
@@ -150,7 +151,7 @@ const TRIAL = {
   wallMs: z.number(),
   digest: z.string(),
   reached: z.optional(z.object({ situations: z.string(), struck: z.array(z.array(z.number())) })),
-  known: z.array(z.object({ anomaly: z.string(), mend: z.string(), link: z.string() })),
+  known: z.array(z.object({ anomaly: z.string(), source: z.enum(KNOWN_SOURCES), fix: z.string(), link: z.string() })),
   owed: textsSchema,
   reason: z.optional(z.string()),
   reasonCode: z.optional(z.string()),

@@ -6,7 +6,6 @@ import type { ConditionResults } from '../../plan/conditions/condition-results.t
 import type { Sweep } from '../../plan/sweep/sweep.ts'
 import type { Note, SinkCounts, Verdict } from '../../../checkers/contract.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
-import type { KnownIssueId } from '../../catalogue/known-issues/known-issues.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
 import type { Descent } from '../../plan/vary-plan.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
@@ -19,6 +18,7 @@ import type { Cause } from '../../../checkers/catalogue/mistakes.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 import type { OperationStats } from '../../history/operation-stats.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
+import type { KnownCause } from '../../../checkers/known-source.ts'
 
 export interface CampaignJob {
   readonly index: number
@@ -62,8 +62,8 @@ export interface TrialSummary extends CampaignJob {
   readonly allowedOfUsers?: MarkCounts
   /** Counts by anomaly and status, `lost-write:allowed`. */
   readonly anomalies: { readonly [anomalyAndStatus: string]: number }
-  /** Findings that a known issue of Kafka explains. `mend`: the switch that corrects the behaviour. */
-  readonly known: readonly { readonly anomaly: string; readonly mend: KnownIssueId | string; readonly link: string }[]
+  /** Findings that a known issue of Kafka or of a client library explains. */
+  readonly known: readonly (KnownCause & { readonly anomaly: string })[]
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
   /** Only of services: how many records have reached each place. */

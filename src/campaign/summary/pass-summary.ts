@@ -3,7 +3,7 @@
  * `--verbose` and the page of the campaign have the rest.
  */
 import type { Note } from '../../../checkers/contract.ts'
-import { sourceOf } from '../../../checkers/known-source.ts'
+import { sourceText } from '../../../checkers/known-source.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { inTurns } from '../../base/in-turns.ts'
 import { shortList } from '../../base/text/short-list.ts'
@@ -221,9 +221,9 @@ function campaignFacts(outcome: CampaignOutcome): Fact[] {
   return [
     ...briefly(campaignWarnings(totals), "a producer's deliveryTimeoutMs was raised"),
     ...defectLines(outcome).map(full => ({ full, brief: full.split(';')[0]! })),
-    ...[...groupBy(known, sourceOf)].map(([source, findings]) => {
+    ...[...groupBy(known, ({ source }) => sourceText(source))].map(([source, findings]) => {
       const [heading, ...issues] = knownLines({ known: findings, unlistedKnown }, false).map(line => line.trim())
-      const ids = findings.map(({ mend }) => mend)
+      const ids = findings.map(({ fix }) => fix)
       return { full: `${heading} ${issues.join('; ')}`, brief: `${source}: ${shortList(ids, MAX_NAMED)}` }
     }),
   ]

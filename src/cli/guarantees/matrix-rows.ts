@@ -124,7 +124,7 @@ function seenIn({ row, verdict, totals, witness, missedMarks, control }: RowOutc
   if (row.lacks !== undefined) return row.lacks
   if (verdict !== 'unproven' && witness !== undefined) {
     const { anomaly, known } = witness.finding
-    return `${anomalyWords(anomaly)}${known === undefined ? '' : `, caused by ${known.mend}`}`
+    return `${anomalyWords(anomaly)}${known === undefined ? '' : `, caused by ${known.fix}`}`
   }
   if (row.without !== undefined && control === undefined) return 'nothing failed with its safeguard switched off'
   if (missedMarks.length > 0) return `never reached ${listed(missedMarks)}`

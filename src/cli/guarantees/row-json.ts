@@ -43,7 +43,7 @@ export function rowJson(outcome: RowOutcome, reports: RowReports): object {
             report,
             anomaly: witness.finding.anomaly,
             title: witness.finding.title,
-            knownIssue: witness.finding.known?.mend ?? null,
+            knownIssue: witness.finding.known?.fix ?? null,
             size: witness.after,
             executions: witness.executions,
             cutShort: witness.cutShort,

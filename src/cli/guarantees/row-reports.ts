@@ -76,6 +76,6 @@ function requestOf({ id, first: plan }: KnownIssueOfRow, isShared: boolean): Rep
   return {
     plan: isShared ? { ...plan, seed: `${plan.seed}-${id}` } : plan,
     token: undefined,
-    choose: findings => findings.find(({ known }) => known?.mend === id),
+    choose: findings => findings.find(({ known }) => known?.fix === id),
   }
 }

@@ -80,7 +80,7 @@ function printRun({ plan, result, finding }: TracedRun, output: CliOutput): void
   const harmless = result.findings.filter(({ status }) => status !== 'bad')
   if (finding === undefined || output.verbose) {
     for (const { status, anomaly, title, known } of harmless.slice(0, MAX_HARMLESS))
-      output.note(`  ${status}: ${anomaly}: ${title}${known === undefined ? '' : ` (${known.mend}, ${known.link})`}`)
+      output.note(`  ${status}: ${anomaly}: ${title}${known === undefined ? '' : ` (${known.fix}, ${known.link})`}`)
   } else {
     for (const status of new Set(harmless.map(one => one.status))) {
       const anomalies = new Set([finding, ...harmless].filter(one => one.status === status).map(one => one.anomaly))

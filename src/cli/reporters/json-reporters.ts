@@ -1,6 +1,5 @@
 /** Reporters for programs: one JSON object for the campaign, or one line of JSON for each trial. */
 import { existsSync, lstatSync, renameSync } from 'node:fs'
-import { isClientBug } from '../../../checkers/known-source.ts'
 import { LineFile, writeWhole } from '../../base/files/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
 import { risksOf } from '../../campaign/campaign-risks.ts'
@@ -10,6 +9,7 @@ import { notesIn } from '../../campaign/subjects/totals.ts'
 import type { Reporter, ReporterDefinition, ReporterDestination } from './reporter.ts'
 import { listingFilesOnce, writesThatNeverRan } from '../../base/runtime/code-counts.ts'
 import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
+import { storedKnown } from '../../stored/stored-known.ts'
 
 export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
 
@@ -37,7 +37,7 @@ export function campaignJson(outcome: CampaignOutcome): object {
       reasonCode,
       command,
     })),
-    knownBehaviours: known.map(one => ({ ...one, source: isClientBug(one) ? 'client' : 'kafka' })),
+    knownBehaviours: known.map(storedKnown),
     sideEffects: Object.entries(outcome.workloads).flatMap(([workload, { sideEffects }]) =>
       sideEffects === undefined ? [] : [{ workload, ...sideEffects }],
     ),

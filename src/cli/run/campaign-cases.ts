@@ -1,5 +1,5 @@
 /** Turns the trials of a campaign into the cases of an `Outcome`. */
-import { sourceOf } from '../../../checkers/known-source.ts'
+import { sourceText } from '../../../checkers/known-source.ts'
 import { NOT_YOUR_CODE } from '../../../reports/cluster-bug-words.ts'
 import type { OutcomeCase } from '../../base/outcome.ts'
 import { count } from '../../base/text/words.ts'
@@ -43,10 +43,10 @@ export function campaignCases(outcome: CampaignOutcome): OutcomeCase[] {
       ...(report !== undefined && { report }),
       command,
     })),
-    ...known.map(({ seed, workload, anomaly, mend, link, command }): OutcomeCase => ({
+    ...known.map(({ seed, workload, anomaly, source, fix, link, command }): OutcomeCase => ({
       name: `${workload} seed ${seed}`,
       status: 'skipped',
-      message: `known: ${anomaly} by ${mend} (${sourceOf({ mend })}), ${link}`,
+      message: `known: ${anomaly} by ${fix} (${sourceText(source)}), ${link}`,
       command,
     })),
   ]

@@ -1,5 +1,5 @@
 /** A campaign as Markdown, for the summary of a CI job. */
-import { sourceOf } from '../../../checkers/known-source.ts'
+import { sourceText } from '../../../checkers/known-source.ts'
 import { ONLY_IF_INTENDED } from '../../../reports/text/cause-lines.ts'
 import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
 import {
@@ -72,9 +72,9 @@ export function campaignMarkdown(outcome: CampaignOutcome, code: ExitCode): stri
         `- unknown: seed ${markdownCode(seedOf({ seed, origin }))}: ${markdownText(reason)}${replayedBy(command)}`,
     ),
     ...known.map(
-      ({ seed, anomaly, mend, link, command }) =>
-        `- ${sourceOf({ mend })}: seed ${markdownText(seed)}: ${markdownText(anomaly)} by ` +
-        `[${markdownText(mend)}](${link})${replayedBy(command)}`,
+      ({ seed, anomaly, source, fix, link, command }) =>
+        `- ${sourceText(source)}: seed ${markdownText(seed)}: ${markdownText(anomaly)} by ` +
+        `[${markdownText(fix)}](${link})${replayedBy(command)}`,
     ),
     '',
   ].join('\n')

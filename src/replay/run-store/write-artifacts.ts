@@ -29,6 +29,7 @@ import { checksumOf, type NewRun, writeRun, PLAN_FILE } from '../../stored/run-f
 import { traceLines } from '../../../reports/trace/trace-lines.ts'
 import { isSystemError, reasonOf, writeWhole } from '../../base/files/write-file.ts'
 import { readReportFile } from '../../stored/read-report.ts'
+import { storedFinding } from '../../stored/stored-known.ts'
 
 export const DEFAULT_OUT = 'reports/runs'
 export const PAGE_FILE = 'report.html'
@@ -252,7 +253,12 @@ function filesOf(
 ): Readonly<Record<string, Content>> {
   const { model, result, finding, plan } = run
   const { verdict, findings, owed, digests, marks, faults } = result
-  const found = { verdict, anomaly: finding?.anomaly ?? null, token: run.token ?? null, finding: finding ?? null }
+  const found = {
+    verdict,
+    anomaly: finding?.anomaly ?? null,
+    token: run.token ?? null,
+    finding: finding ? storedFinding(finding) : null,
+  }
   const outcome = outcomeOfRun(model, terminalDigest(model, report))
   const planHere = withSessionFile(plan)
   const planFile = { format: PLAN_FORMAT, build: buildId(), plan: planHere, ...expectedOf(run) }
@@ -262,7 +268,7 @@ function filesOf(
   ])
   return {
     [PAGE_FILE]: failurePage(run, whatIf, campaignPage && `../${campaignPage}`),
-    'verdict.json': jsonFile({ ...found, findings, owed, digests, marks, faults }),
+    'verdict.json': jsonFile({ ...found, findings: findings.map(storedFinding), owed, digests, marks, faults }),
     // On a running cluster, the history says itself how all of it is checked.
     ...(run.realKafka?.address === undefined
       ? historyFiles(result)

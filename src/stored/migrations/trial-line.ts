@@ -9,12 +9,13 @@ const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anoma
 export function migratedLine(line: unknown, replayCommand: (token: string) => string): unknown {
   if (!isFields(line)) return line
   const trial: Fields = { ...EMPTY, ...withMigratedOrigin(line) }
-  const { campaign = campaignOfOne(trial), failure, clusterBug, notes } = trial
+  const { campaign = campaignOfOne(trial), failure, clusterBug, notes, known } = trial
   return {
     ...trial,
     campaign,
     ...(isFields(failure) && { failure: wholeFailure(failure, trial, replayCommand) }),
     ...(isFields(clusterBug) && { clusterBug: wholeFailure(clusterBug, trial, replayCommand) }),
+    ...(Array.isArray(known) && { known: known.map(migratedKnown) }),
     ...(Array.isArray(notes) && { notes: notes.map(migratedNote) }),
   }
 }
@@ -47,6 +48,13 @@ function wholeFailure(failure: Fields, { workload, seed, digest }: Fields, repla
     isRepeated: false,
     ...failure,
   }
+}
+
+/** Lines have `fix` as `mend`. Up to version 0.8.0 they have no source, but only a client's name has a space. */
+function migratedKnown(known: unknown): unknown {
+  if (!isFields(known)) return known
+  const { mend: fix, source = String(fix).includes(' ') ? 'client' : 'kafka', ...others } = known
+  return { ...others, source, fix }
 }
 
 /** Up to version 0.7.0, two warnings about a sink had kinds of their own. */

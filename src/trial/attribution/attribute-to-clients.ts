@@ -32,7 +32,7 @@ export async function attributeToClients(
   if (without.verdict === 'valid' && without.drained)
     return replace(result, stall, { ...stall, status: 'known', known, contradiction: told('passes') })
   const reason =
-    `${stall.title} A known bug of ${known.mend} may be the cause, but without the fault that silenced its ` +
+    `${stall.title} A known bug of ${known.fix} may be the cause, but without the fault that silenced its ` +
     'connection the plan neither passes nor fails'
   return replace(result, stall, undefined, reason)
 }

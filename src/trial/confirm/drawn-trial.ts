@@ -30,6 +30,6 @@ export async function secondOpinion(plan: Plan, workload: Workload, finding: Fin
   const simulated = await runAttributed(plan, workload, { backend: rehearsalBackend(0), checkers: ['black-box'] })
   const same = findIn(simulated, finding)
   if (same === undefined) return 'The simulation of the same plan does not show it.'
-  const cause = same.known === undefined ? '' : `, where the known issue ${same.known.mend} causes it`
+  const cause = same.known === undefined ? '' : `, where the known issue ${same.known.fix} causes it`
   return `The simulation of the same plan shows it, too${cause}.`
 }

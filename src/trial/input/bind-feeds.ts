@@ -6,6 +6,7 @@ import { supports } from '../../config/service-runtimes.ts'
 import type { PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { baselinePlan } from '../users/control-runs.ts'
+import { feedIndexOf, toFeed } from '../../config/input.ts'
 
 /**
  * Returns the same plan unless a feed was added or moved, so that its digests still hold.
@@ -16,8 +17,8 @@ export function bindFeeds(plan: Plan, workload: Workload): Plan {
   // A recording runs none of the user's code.
   if (feeds === undefined || plan.served !== undefined || supports(workload, 'real-processes')) return plan
   const bound = (operation: PlanOperation): PlanOperation => {
-    if (operation.f !== 'send' || feeds[operation.size] === operation.topic) return operation
-    if (feeds.includes(operation.topic)) return { ...operation, size: feeds.indexOf(operation.topic) }
+    if (operation.f !== 'send' || feeds[feedIndexOf(operation)] === operation.topic) return operation
+    if (feeds.includes(operation.topic)) return { ...operation, ...toFeed(feeds.indexOf(operation.topic)) }
     throw new TrialError(
       'config',
       `the plan sends records to '${operation.topic}', which is no longer a feed of service '${workload.name}' ` +

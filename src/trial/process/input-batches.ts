@@ -7,7 +7,7 @@ import type { Random } from 'fast-check'
 import { feederHosts } from '../../../workloads/user/fed-topics.ts'
 import { rootOf } from '../../base/seeded-random.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
-import { hasStoredInput, type InputOperation } from '../../config/input.ts'
+import { hasStoredInput, type InputOperation, toFeed } from '../../config/input.ts'
 import { feedingOf, lateTopicsOf } from '../../service/definition/feeds/options.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from '../../service/definition/input/generate-entity.ts'
 import { serviceInput } from '../../service/definition/input/service-input.ts'
@@ -274,7 +274,7 @@ class BatchGenerator {
           topic,
           partition: feed.key ? null : partition,
           key,
-          size: feedIndex,
+          ...toFeed(feedIndex),
           id: ++this.lastId,
         }
       })

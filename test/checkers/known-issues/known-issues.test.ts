@@ -172,7 +172,7 @@ describe('marked as known', () => {
       status: 'known',
       anomaly: 'duplicate',
       title: DUPLICATE.title,
-      known: { mend: 'KAFKA-14359', link: 'https://issues.apache.org/jira/browse/KAFKA-14359' },
+      known: { source: 'kafka', fix: 'KAFKA-14359', link: 'https://issues.apache.org/jira/browse/KAFKA-14359' },
     })
     expect(known.steps).toHaveLength(3)
     expect(known.steps[0]).toEqual(DUPLICATE.steps[0])

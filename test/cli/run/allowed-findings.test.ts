@@ -36,7 +36,14 @@ it('gives permitted losses of acknowledged writes a line of their own', () => {
 it('gives each known issue its symptom and one seed, and marks those without an upstream report', () => {
   const issues = ['not-found', 'reported'].map(status => KNOWN_ISSUES.find(one => one.upstream.status === status)!)
   const known = issues.flatMap(({ id, link }) =>
-    ['first', 'second'].map(seed => ({ seed, workload: 'w', anomaly: 'duplicate', mend: id, link })),
+    ['first', 'second'].map(seed => ({
+      seed,
+      workload: 'w',
+      anomaly: 'duplicate',
+      source: 'kafka' as const,
+      fix: id,
+      link,
+    })),
   )
   const [, ...lines] = knownLines({ known }, false)
   expect(lines).toEqual(issues.map(({ symptom }) => expect.stringContaining(symptom)))

@@ -105,7 +105,10 @@ it('tells a known bug of a client library from a known Kafka issue', async () =>
     '--reporter',
     ...['json', ...names].map(name => `${name}=known.${name}`),
   )
-  expect(JSON.parse(read('known.json')).knownBehaviours).toMatchObject([{ source: 'client' }, { source: 'kafka' }])
+  expect(JSON.parse(read('known.json')).knownBehaviours).toMatchObject([
+    { source: 'client', mend: 'kafkajs 2.2.4' },
+    { source: 'kafka', mend: 'some-fix' },
+  ])
   for (const text of [stdout, ...names.map(name => read(`known.${name}`))])
     expect(text.match(/client library|Kafka issue/g)).toEqual(['client library', 'Kafka issue'])
 })

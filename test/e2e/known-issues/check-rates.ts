@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import { ExitCode } from '../../../src/base/exit-code.ts'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
-import type { EndRecord, TrialRecord } from '../../../src/campaign/trial-record.ts'
+import { isEnd, readRecord, type TrialRecord } from '../../../src/campaign/trial-record.ts'
 import type { MetadataMode } from '../../../src/config/cluster.ts'
 import { countIssues, type IssueCounts, multipliedIssues } from './rates.ts'
 
@@ -39,12 +39,13 @@ function runCampaign(): TrialRecord[] {
   const { status } = spawnSync(process.execPath, command, { stdio: 'inherit' })
   if (status !== 0) process.exit(status ?? ExitCode.Terminated)
   const lines = readFileSync(file, 'utf8').trim().split('\n')
-  return lines.map(line => JSON.parse(line) as TrialRecord | EndRecord).filter(line => 'verdict' in line)
+  const values = lines.map((line): unknown => JSON.parse(line))
+  return values.filter(value => !isEnd(value)).map(value => readRecord(value, file).trial)
 }
 
 const rates = JSON.parse(readFileSync(RATES, 'utf8')) as Record<MetadataMode, IssueCounts>
 const trials = runCampaign()
-const measured = countIssues(trials.map(({ known }) => known.map(({ mend }) => mend)))
+const measured = countIssues(trials.map(({ known }) => known.map(({ fix }) => fix)))
 if (update) {
   writeFileSync(RATES, `${JSON.stringify({ ...rates, [metadata]: measured }, null, 2)}\n`)
   console.log(`Recorded the known issues of ${measured.trials} trials in ${RATES}.`)
@@ -53,7 +54,7 @@ if (update) {
   for (const id of multiplied) {
     const rate = (counts: IssueCounts): string => `${counts.issues[id] ?? 0} of ${counts.trials} trials`
     console.error(`FAILED: ${id} occurs in ${rate(measured)}, but the recorded rate is ${rate(rates[metadata])}.`)
-    const examples = trials.filter(({ known }) => known.some(({ mend }) => mend === id)).slice(0, 3)
+    const examples = trials.filter(({ known }) => known.some(({ fix }) => fix === id)).slice(0, 3)
     for (const { command } of examples) console.error(`  ${command}`)
   }
   if (multiplied.length === 0) console.log(`No known issue has multiplied in ${measured.trials} trials.`)

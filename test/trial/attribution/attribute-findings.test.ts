@@ -15,7 +15,7 @@ import { served } from '../../../workloads/served.ts'
 import { LONG } from '../../long.ts'
 
 const statuses = ({ findings }: TrialResult, anomaly: string): readonly string[] => [
-  ...new Set(findings.filter(one => one.anomaly === anomaly).map(({ status, known }) => known?.mend ?? status)),
+  ...new Set(findings.filter(one => one.anomaly === anomaly).map(({ status, known }) => known?.fix ?? status)),
 ]
 
 /** Commits before it works, so a crash loses records. */

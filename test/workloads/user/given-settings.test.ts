@@ -171,7 +171,7 @@ it('a known issue is recognized although the clients did nothing, and the verdic
     },
   ]
   const { verdict, findings } = await runAttributed({ ...plan, faults }, workload, {})
-  expect([verdict, findings[0]?.known?.mend]).toEqual(['unknown', 'elr-cleared-without-leader'])
+  expect([verdict, findings[0]?.known?.fix]).toEqual(['unknown', 'elr-cleared-without-leader'])
 })
 
 it('shrinking keeps the given replicas', LONG, async () => {

@@ -80,7 +80,7 @@ export async function createTrialRunner(
 export const firstWitness = (result: TrialResult, witnesses: readonly string[]): Finding | undefined =>
   firstBad(result) ??
   // A known issue of Kafka shows nothing about the configuration, so it counts only if it is asked for.
-  result.findings.find(({ anomaly, known }) => [anomaly, known?.mend ?? anomaly].every(id => witnesses.includes(id)))
+  result.findings.find(({ anomaly, known }) => [anomaly, known?.fix ?? anomaly].every(id => witnesses.includes(id)))
 
 async function runJob(given: TrialContext): Promise<TrialSummary> {
   const { job, options, workload, host } = given

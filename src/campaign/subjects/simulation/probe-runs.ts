@@ -56,7 +56,7 @@ function whyMissed({ plan, workload, result }: Omit<FailedTrial, 'finding'>): st
   const [unmet] = unmetConditions(plan, workload, result)
   if (unmet !== undefined) return `${unmet} did not come about`
   const known = result.findings.find(finding => finding.known !== undefined)?.known
-  return known && `the run has met a known issue (${known.mend})`
+  return known && `the run has met a known issue (${known.fix})`
 }
 
 export const reasonOfError = (error: unknown) => coded('trial-error', isError(error) ? error.message : String(error))

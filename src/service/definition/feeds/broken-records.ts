@@ -50,8 +50,8 @@ export const brokenIn = (operations: readonly PlanOperation[]): ReadonlyMap<numb
 export function withBrokenValues(payload: PayloadOf, operations: readonly PlanOperation[]): PayloadOf {
   const broken = brokenIn(operations)
   if (broken.size === 0) return payload
-  const value: PayloadOf = (id, key, size) => {
-    const good = payload(id, key, size)
+  const value: PayloadOf = (id, key, feedIndex) => {
+    const good = payload(id, key, feedIndex)
     const kind = broken.get(FIRST_ID + id)
     if (kind === undefined || good === null) return good
     return BREAKS[kind](typeof good === 'string' ? encodeUtf8(good) : good, FIRST_ID + id)

@@ -38,22 +38,22 @@ export function partOf(feed: FedTopicDefinition, part: Part, id: number, key: st
 export const headersOf = (feed: FedTopicDefinition, id: number, key: string | null, stored?: RecordParts) =>
   encodeHeaders(stored?.headers ?? samplePart<RecordHeaders>(feed.headers ?? {}, id, key))
 
-/** The `size` of a send is the index of its feed. `stored` and `agesMs` are keyed by the id of the send. */
+/** `stored` and `agesMs` are keyed by the id of the send. */
 export function payloadOf(
   feeds: readonly FedTopicDefinition[],
   schemas: TopicSchemas,
   stored: ReadonlyMap<number, RecordParts>,
   agesMs?: ReadonlyMap<number, number | undefined>,
 ): PayloadOf {
-  const value: PayloadOf = (id, key, size) => {
+  const value: PayloadOf = (id, key, feedIndex) => {
     // A service may have written a record with a header that looks like one of the reference producers.
-    const feed: FedTopicDefinition = feeds[size] ?? { name: '' }
+    const feed: FedTopicDefinition = feeds[feedIndex] ?? { name: '' }
     const data = partOf(feed, 'value', FIRST_ID + id, key, stored.get(id))
     const ageMs = agesMs?.get(id)
     return encodePart(schemas, feed.name, 'value', ageMs ? withOldDates(data, ageMs, feed.schema !== undefined) : data)
   }
-  const envelope: NonNullable<PayloadOf['envelope']> = (id, drawn, size) => {
-    const feed = feeds[size]!
+  const envelope: NonNullable<PayloadOf['envelope']> = (id, drawn, feedIndex) => {
+    const feed = feeds[feedIndex]!
     const key = encodePart(schemas, feed.name, 'key', partOf(feed, 'key', FIRST_ID + id, drawn, stored.get(id)))
     return { key, headers: headersOf(feed, FIRST_ID + id, key && decodeUtf8(key), stored.get(id)) }
   }

@@ -4,7 +4,7 @@
  */
 import { shownValue } from '../../../base/text/shown-value.ts'
 import { chain, isArbitrary, map, type Shrinkable, tuple, constant } from '../../../base/shrinkable.ts'
-import type { InputOperation, StoredEntity } from '../../../config/input.ts'
+import { type InputOperation, type StoredEntity, toFeed } from '../../../config/input.ts'
 import { checkParts, evaluate, generatePart } from '../../../../workloads/user/input/record-parts.ts'
 import { generateUsable } from '../../../../workloads/user/input/store-input.ts'
 import { loadData, storeData } from '../../../../workloads/user/input/stored-data.ts'
@@ -85,8 +85,18 @@ function generateSamples(
   return map(numberSteps(constant(steps.slice(0, length))), numbered =>
     numbered.map(({ step: { topic, sample }, position }): InputOperation => {
       const input = { data: storeData({ name: String(position + 1), sample }), seed, entity }
-      const size = feeds.findIndex(feed => feed.name === topic)
-      return { id: firstId + position, at: 0, client: CALLER_HOST, input, f: 'send', topic, partition: null, key, size }
+      const feed = toFeed(feeds.findIndex(({ name }) => name === topic))
+      return {
+        id: firstId + position,
+        at: 0,
+        client: CALLER_HOST,
+        input,
+        f: 'send',
+        topic,
+        partition: null,
+        key,
+        ...feed,
+      }
     }),
   )
 }
@@ -101,8 +111,8 @@ function generateStep(
   const id = entity.firstId + position
   const { key } = entity
   const { topic, value, body, path, headers, ...settings } = step as Partial<RecordStep & RequestStep>
-  const size = service.definition.feeds.findIndex(({ name }) => name === topic)
-  const ofFeed = evaluate(service.definition.feeds[size]?.headers, FIRST_ID + id, key)
+  const feedIndex = service.definition.feeds.findIndex(({ name }) => name === topic)
+  const ofFeed = evaluate(service.definition.feeds[feedIndex]?.headers, FIRST_ID + id, key)
   const given = {
     path,
     value: 'topic' in step ? value : body,
@@ -121,7 +131,7 @@ function generateStep(
     const common = { id, at: 0, client: CALLER_HOST, input: { data: storeData(stored), seed, entity } }
     const operation: InputOperation =
       'topic' in step
-        ? { ...common, f: 'send', topic: step.topic, partition: null, key, size }
+        ? { ...common, f: 'send', topic: step.topic, partition: null, key, ...toFeed(feedIndex) }
         : { ...common, f: 'request', route: routeOfStep(stored, FIRST_ID + id, key) }
     refuseCredentials(service, stored)
     checkStepData(service, operation, loadData(common.input.data))

@@ -5,7 +5,7 @@
 import { types } from 'node:util'
 import type { InputFacts } from '../../../config/conditions.ts'
 import { BROKEN_KINDS } from '../../../config/feeding.ts'
-import { isEntityStep, type SendOperation } from '../../../config/input.ts'
+import { feedIndexOf, isEntityStep, type SendOperation, toFeed } from '../../../config/input.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import { storeData } from '../../../../workloads/user/input/stored-data.ts'
 import type { RecordData } from '../feeds/definition.ts'
@@ -41,13 +41,14 @@ export function inputFacts(service: InputDefinition): InputFacts {
   const singles = feeds.filter(feed => hasSingleRecords(definition, feed))
   const partsOf = (send: SendOperation) =>
     isEntityStep(send) ? recordOfStep(definition, send, storedParts(send)) : storedParts(send)
-  const keyOf = (send: SendOperation) => partOf(feeds[send.size]!, 'key', FIRST_ID + send.id, send.key, partsOf(send))
+  const keyOf = (send: SendOperation) =>
+    partOf(feeds[feedIndexOf(send)]!, 'key', FIRST_ID + send.id, send.key, partsOf(send))
   const valueOf = (send: SendOperation) =>
     partOf(
-      feeds[send.size]!,
+      feeds[feedIndexOf(send)]!,
       'value',
       FIRST_ID + send.id,
-      textOfKey(schemas, feeds[send.size]!.name, keyOf(send)),
+      textOfKey(schemas, feeds[feedIndexOf(send)]!.name, keyOf(send)),
       partsOf(send),
     )
   const entity: InputFacts['entity'] = (number, firstId, seed) =>
@@ -55,7 +56,7 @@ export function inputFacts(service: InputDefinition): InputFacts {
   const sample = { id: 0, at: 0, client: '', f: 'send', partition: null, key: 'k0' } as const
   return {
     samples: () => [
-      ...singles.map(feed => [{ ...sample, topic: feed.name, size: feeds.indexOf(feed) }]),
+      ...singles.map(feed => [{ ...sample, topic: feed.name, ...toFeed(feeds.indexOf(feed)) }]),
       ...Array.from({ length: SAMPLED_ENTITIES * entities.length }, (_, at) => entity(at + 1, 0, at)),
     ],
     repeatsKeys: () => singles.some(repeatsKeys) || (entities.length > 0 && feeds.length > 0),
@@ -65,22 +66,23 @@ export function inputFacts(service: InputDefinition): InputFacts {
         const steps = sampleStepsOf(kind).length > 0 ? (entity(at || entities.length, 0, 0) as SendOperation[]) : []
         return new Set(steps.map(send => (keyOf(send) === null ? send : storeData([send.topic, keyOf(send)])))).size > 1
       }),
-    isFed: ({ topic, size }) => feeds[size]?.name === topic,
+    isFed: send => feeds[feedIndexOf(send)]?.name === send.topic,
     keyOf: send => encodePart(schemas, send.topic, 'key', keyOf(send)),
-    brokenKinds: ({ size }) => brokenKindsOf(feeds[size]!, BROKEN_KINDS),
+    brokenKinds: send => brokenKindsOf(feeds[feedIndexOf(send)]!, BROKEN_KINDS),
     mayHaveTombstones: send =>
-      feeds[send.size]!.configs?.['cleanup.policy']?.includes('compact') === true || isChangeEvent(valueOf(send)),
+      feeds[feedIndexOf(send)]!.configs?.['cleanup.policy']?.includes('compact') === true ||
+      isChangeEvent(valueOf(send)),
     withValues: (send, seed) => generate([send], seed)[0] as SendOperation,
     entity,
     withText(send, text) {
-      const feed = feeds[send.size]!
+      const feed = feeds[feedIndexOf(send)]!
       const value = withFreeTexts(valueOf(send), text, data => encodePart(schemas, feed.name, 'value', data))
       if (value === undefined) return undefined
       const data = storeData({ ...storedParts(send), value, checked: false })
       return { ...send, input: { seed: 0, ...send.input, data } }
     },
     enlarged(send, bytes) {
-      const feed = feeds[send.size]!
+      const feed = feeds[feedIndexOf(send)]!
       const stored = storedParts(send)
       const encode = (data: RecordData) => encodePart(schemas, feed.name, 'value', data)
       const value = largeValue(valueOf(send), bytes, feed.schema === undefined ? undefined : encode)

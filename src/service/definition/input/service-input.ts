@@ -5,7 +5,13 @@
 import { constant, map, type Shrinkable } from '../../../base/shrinkable.ts'
 import { decodeUtf8 } from '../../../base/text/utf8.ts'
 import { timeSpan } from '../../../base/text/words.ts'
-import { type InputOperation, isEntityStep, type WorkloadInput, type SendOperation } from '../../../config/input.ts'
+import {
+  feedIndexOf,
+  type InputOperation,
+  isEntityStep,
+  type SendOperation,
+  type WorkloadInput,
+} from '../../../config/input.ts'
 import { describeRecord, generateRecord, type RecordParts } from '../../../../workloads/user/input/record-parts.ts'
 import { singleInput, storedParts } from '../../../../workloads/user/input/store-input.ts'
 import { loadData, showData, storeData } from '../../../../workloads/user/input/stored-data.ts'
@@ -42,8 +48,8 @@ export function serviceInput(service: InputDefinition): WorkloadInput {
 type RequestOperation = Extract<InputOperation, { f: 'request' }>
 
 /** The definition of a `command` may lack the feed, because its feeds can be learned from a run. */
-const feedOf = ({ definition }: InputDefinition, { size, topic }: SendOperation) =>
-  definition.feeds[size] ?? { name: topic }
+const feedOf = ({ definition }: InputDefinition, send: SendOperation) =>
+  definition.feeds[feedIndexOf(send)] ?? { name: send.topic }
 
 function wholeRecord(service: InputDefinition, send: SendOperation, stored: RecordParts) {
   const feed = feedOf(service, send)

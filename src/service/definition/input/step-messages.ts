@@ -3,7 +3,7 @@
  * the plan stores; plans leave these out, since they may hold credentials.
  */
 import { isArbitrary } from '../../../base/shrinkable.ts'
-import type { InputOperation, SendOperation } from '../../../config/input.ts'
+import { feedIndexOf, type InputOperation, type SendOperation } from '../../../config/input.ts'
 import { evaluate, type RecordParts } from '../../../../workloads/user/input/record-parts.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import type { RequestHeaders } from '../../hosting/requests/definition.ts'
@@ -19,8 +19,8 @@ export function recordOfStep(
 ): Required<RecordParts> {
   if (sample !== undefined) return { ...recordOfSample(definition, operation), ...(isLarge && { value }) }
   const { feeds } = definition
-  const { id, key, size } = operation
-  const ofFeed = evaluate(feeds[size]!.headers, FIRST_ID + id, key)
+  const { id, key } = operation
+  const ofFeed = evaluate(feeds[feedIndexOf(operation)]!.headers, FIRST_ID + id, key)
   // Generated headers of the feed are among the stored ones.
   return { key, value, headers: { ...(isArbitrary(ofFeed) ? {} : (ofFeed as object)), ...headers } }
 }

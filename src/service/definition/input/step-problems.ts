@@ -5,7 +5,7 @@
 import { declaredCredentialsIn } from '../../../base/secrets/credentials.ts'
 import { isArbitrary } from '../../../base/shrinkable.ts'
 import { shownValue as shown } from '../../../base/text/shown-value.ts'
-import type { InputOperation } from '../../../config/input.ts'
+import { feedIndexOf, type InputOperation } from '../../../config/input.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import { encodePart } from '../feeds/fed-records.ts'
@@ -73,7 +73,7 @@ export function checkStepData({ definition, schemas }: InputDefinition, operatio
   encodePart(schemas, operation.topic, 'key', record.key)
   // A placeholder is a text, whatever type the schema has for its field.
   if (referencesIn(operation.input!.data).length === 0) encodePart(schemas, operation.topic, 'value', record.value)
-  const isChecked = step.checked !== false && definition.feeds[operation.size]!.checked !== false
+  const isChecked = step.checked !== false && definition.feeds[feedIndexOf(operation)]!.checked !== false
   checkIds(definition, id, { ...step, key: record.key }, isChecked ? record : undefined)
 }
 

@@ -3,7 +3,7 @@
  * every ordered pair of the kinds of record. `upserts` has only second changes of the kinds that upsert the row.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { isEntityStep } from '../../../config/input.ts'
+import { isEntityStep, toFeed } from '../../../config/input.ts'
 import type { InputVariant } from '../../../config/variants.ts'
 import type { PlanOperation } from '../../../config/workload.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
@@ -96,7 +96,7 @@ export function collisions(input: VariableInput, { field = '', upserting }: Inpu
             // Only records of one partition can share a batch, whatever their keys are.
             partition: 0,
             key: `k${FIRST_ENTITY + row}`,
-            size: input.definition.feeds.findIndex(({ name }) => name === template.name),
+            ...toFeed(input.definition.feeds.findIndex(({ name }) => name === template.name)),
           }
         }),
       )

@@ -3,7 +3,7 @@
  * chain, and sends them as the steps of one entity with a common key.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { isEntityStep } from '../../../config/input.ts'
+import { isEntityStep, toFeed } from '../../../config/input.ts'
 import type { PlanOperation } from '../../../config/workload.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
 import { fieldsOfSample } from '../feeds/samples/sample-fields.ts'
@@ -82,9 +82,16 @@ export function entitySteps({ definition, templates }: VariableInput): Variation
         for (const { send, id } of own) {
           const { step, turn } = placeOf(id)!
           if (own.length < turns[turn]!.steps.length) continue
-          const size = definition.feeds.findIndex(({ name }) => name === step.template.name)
+          const feedIndex = definition.feeds.findIndex(({ name }) => name === step.template.name)
           const { at } = number % 3 === 0 ? send : own[0]!.send
-          steps.set(send, { ...send, id, at, size, topic: step.template.name, client: sends[0]!.client })
+          steps.set(send, {
+            ...send,
+            id,
+            at,
+            ...toFeed(feedIndex),
+            topic: step.template.name,
+            client: sends[0]!.client,
+          })
         }
       return operations.map(one => steps.get(one) ?? one).sort((a, b) => a.at - b.at)
     },

@@ -3,7 +3,7 @@
  * route, its settings, and whether faults are aimed at it.
  */
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
-import { type InputOperation, isEntityStep } from '../../../config/input.ts'
+import { feedIndexOf, type InputOperation, isEntityStep } from '../../../config/input.ts'
 import type { ServiceDefinition } from '../../definition/definition.ts'
 import type { StoredStep } from '../../definition/input/definition.ts'
 import { findRequest } from '../requests/http-messages.ts'
@@ -22,7 +22,7 @@ export function settingsOf(
 }
 
 const isChecked = (definition: ServiceDefinition, step: InputOperation): boolean =>
-  (step.f !== 'send' || (definition.feeds[step.size]?.checked !== false && step.broken === undefined)) &&
+  (step.f !== 'send' || (definition.feeds[feedIndexOf(step)]?.checked !== false && step.broken === undefined)) &&
   settingsOf(definition, step).checked !== false
 
 /** Whether faults are aimed at this step. A call of the API needs no side effect, but may have some. */

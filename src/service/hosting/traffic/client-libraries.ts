@@ -10,6 +10,7 @@ import type { Finding } from '../../../../checkers/contract.ts'
 import type { CompressionType } from '../../../base/compression-type.ts'
 import { type Blockage, blockagesBehind, type StuckServices } from './client-stalls.ts'
 import { decodeLeniently } from '../../../base/files/file-text.ts'
+import type { KnownCause } from '../../../../checkers/known-source.ts'
 
 /** A symptom, seen in a client's traffic or log, that shows that a known bug may have been triggered. */
 export type Sight =
@@ -237,7 +238,7 @@ function naming(finding: Finding, fault: SeenFault | undefined): Finding {
   return { ...finding, contradiction, clientBug: client }
 }
 
-const knownOf = ({ client, link }: SeenFault): NonNullable<Finding['known']> => ({ mend: client, link })
+const knownOf = ({ client, link }: SeenFault): KnownCause => ({ source: 'client', fix: client, link })
 
 const asKnown = (finding: Finding, fault: SeenFault): Finding => ({
   ...naming(finding, fault),

@@ -37,6 +37,7 @@ import { REJECTS_LARGE } from '../../verdict/exemptions/large-records.ts'
 import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
 import type { Setup } from './setup.ts'
 import { reasonIn } from '../../../../checkers/verdict.ts'
+import { feedIndexOf } from '../../../config/input.ts'
 
 /** What the experiment runner needs to know about the service to make its plans. */
 export interface CommandService extends InputDefinition {
@@ -167,10 +168,10 @@ export function observeCut(
   process?.observe({ kind: 'fault', phase: 'start', id, fault, text })
 }
 
-/** Rebuilds the feeds from the plan if the definition has none. The `size` of a send is the index of its feed. */
+/** Rebuilds the feeds from the plan if the definition has none. */
 function withFeeds(definition: ResolvedService, operations: readonly PlanOperation[]): ResolvedService {
   if (definition.feeds.length > 0) return definition
   const feeds: { readonly name: string }[] = []
-  for (const one of operations) if (one.f === 'send') feeds[one.size] = { name: one.topic }
+  for (const one of operations) if (one.f === 'send') feeds[feedIndexOf(one)] = { name: one.topic }
   return { ...definition, feeds }
 }

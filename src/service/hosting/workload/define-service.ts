@@ -82,6 +82,7 @@ import { isPipelineChecker } from '../../../../workloads/user/scripts/pipeline-c
 import { clientsOf, hasOnlyOperations } from '../operations/definition.ts'
 import { ModuleClient } from '../operations/module-client.ts'
 import { withOperations } from '../operations/with-operations.ts'
+import { feedIndexOf } from '../../../config/input.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
@@ -303,15 +304,15 @@ function databasesIn(outside: ReadonlyOutside): ServiceDatabases {
 }
 
 /**
- * Checks that the plan fits the definition. A send finds its feed by an index (`size`), which must still match.
+ * Checks that the plan fits the definition. A send finds its feed by an index, which must still match.
  * @throws TrialError('config')
  */
 function checkSends({ name, feeds }: ResolvedService, { operations }: ClientContext): void {
   for (const operation of operations)
-    if (operation.f === 'send' && feeds[operation.size]?.name !== operation.topic)
+    if (operation.f === 'send' && feeds[feedIndexOf(operation)]?.name !== operation.topic)
       throw new TrialError(
         'config',
-        `service '${name}' has no topic '${operation.topic}' at feeds[${operation.size}]`,
+        `service '${name}' has no topic '${operation.topic}' at feeds[${feedIndexOf(operation)}]`,
         OTHER_VERSION,
       )
 }

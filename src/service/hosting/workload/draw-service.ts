@@ -21,6 +21,7 @@ import { hasSingleRecords, type InputDefinition } from '../../definition/input/g
 import { withRequests } from '../requests/draw-requests.ts'
 import { LATE_WORK_MS } from '../traffic/late-work.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { toFeed } from '../../../config/input.ts'
 
 export const FEEDERS = 2
 /** The faults of a plan aim at a partition, so a simulated service without topics gets an unused one. */
@@ -50,10 +51,10 @@ function withUsualSegments(topic: UserTopic): UserTopic {
 /** A trial in which only unchecked feeds get records would prove nothing, so every third send goes to a checked one. */
 function withCheckedFeed(
   sends: readonly OperationDraft[],
-  feeds: readonly (FedTopicDefinition & { readonly size: number })[],
+  feeds: readonly (FedTopicDefinition & { readonly feedIndex: number })[],
 ): readonly OperationDraft[] {
-  const checked = feeds.flatMap(({ name, checked: isChecked, size }) =>
-    isChecked === false ? [] : [{ topic: name, size }],
+  const checked = feeds.flatMap(({ name, checked: isChecked, feedIndex }) =>
+    isChecked === false ? [] : [{ topic: name, ...toFeed(feedIndex) }],
   )
   if (checked.length === 0 || checked.length === feeds.length) return sends
   return sends.map((send, index) => (index % 3 === 0 ? { ...send, ...checked[(index / 3) % checked.length] } : send))
@@ -67,7 +68,9 @@ function draw(
 ): Arbitrary<WorkloadDraft> {
   const { feeds, redis } = definition
   const { records } = definition.inputCounts
-  const fed = feeds.flatMap((feed, size) => (hasSingleRecords(definition, feed) ? [{ ...feed, size }] : []))
+  const fed = feeds
+    .filter(feed => hasSingleRecords(definition, feed))
+    .map(feed => ({ ...feed, feedIndex: feeds.indexOf(feed) }))
   const feeders = fed.length === 0 ? [] : feederHosts(FEEDERS)
   const starts = programs.flatMap(({ name, hosts }) =>
     hosts.map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name })),

@@ -4,7 +4,7 @@
  */
 import { optionalKey, type RecoverablePlan } from '../../../../workloads/outside.ts'
 import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
-import { type InputOperation, isEntityStep } from '../../../config/input.ts'
+import { type InputOperation, isEntityStep, toFeed } from '../../../config/input.ts'
 import { freshId } from '../../../plan/conditions/fresh-ids.ts'
 import { isTarget } from '../injection/input-steps.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from '../../definition/input/generate-entity.ts'
@@ -98,9 +98,17 @@ export function recoverySeries(
   })
   return [
     ...ofWrites,
-    ...feeds.flatMap((feed, size) =>
+    ...feeds.flatMap((feed, feedIndex) =>
       seriesFor(hasSingleRecords(definition, feed) ? partitionsOf(feed.name) : 0, round =>
-        single({ ...common, id, f: 'send', topic: feed.name, partition: null, key: keyOf(round), size }),
+        single({
+          ...common,
+          id,
+          f: 'send',
+          topic: feed.name,
+          partition: null,
+          key: keyOf(round),
+          ...toFeed(feedIndex),
+        }),
       ),
     ),
     ...routeNames(requests).flatMap((route, at) =>

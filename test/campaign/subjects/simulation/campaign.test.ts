@@ -109,11 +109,14 @@ describe('totals', () => {
   it('count each trial once; a known issue is not valid', () => {
     const totals = emptyTotals()
     addToTotals(totals, summary)
-    addToTotals(totals, { ...summary, known: [{ anomaly: 'duplicate', mend: 'KAFKA-14034', link: '' }] })
+    addToTotals(totals, {
+      ...summary,
+      known: [{ anomaly: 'duplicate', source: 'kafka' as const, fix: 'KAFKA-14034', link: '' }],
+    })
     addToTotals(totals, {
       ...summary,
       verdict: 'invalid',
-      known: [{ anomaly: 'duplicate', mend: 'KAFKA-14034', link: '' }],
+      known: [{ anomaly: 'duplicate', source: 'kafka' as const, fix: 'KAFKA-14034', link: '' }],
     })
     addToTotals(totals, { ...summary, verdict: 'unknown', crash: 'x' })
     expect(totals).toMatchObject({

@@ -2,7 +2,7 @@
 // @module-tag long
 import { expect, it } from 'vitest'
 import type { Conditions } from '../../../../src/config/conditions.ts'
-import { inputGroups, isEntityStep, isSingleSend } from '../../../../src/config/input.ts'
+import { feedIndexOf, inputGroups, isEntityStep, isSingleSend } from '../../../../src/config/input.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import type { ServiceOptions } from '../../../../src/service/definition/definition.ts'
@@ -62,7 +62,7 @@ function inputOf(variant?: string, more?: Partial<ServiceOptions>) {
   )
   const singles = operations
     .filter(isSingleSend)
-    .map(({ size, id }) => partOf(definition.feeds[size]!, 'value', FIRST_ID + id, null))
+    .map(send => partOf(definition.feeds[feedIndexOf(send)]!, 'value', FIRST_ID + send.id, null))
   return { definition, operations, entities, singles: singles as Sent['value'][] }
 }
 

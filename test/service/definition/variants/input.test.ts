@@ -11,6 +11,7 @@ import { inVariant } from '../../../../workloads/in-variant.ts'
 import { bytesOf } from '../../../../workloads/user/input/stored-data.ts'
 import { ORDERS, PAYMENTS, stockroom, TRANSFERS } from './stockroom.ts'
 import type { ResolvedService } from '../../../../src/service/definition/resolved-service.ts'
+import { feedIndexOf } from '../../../../src/config/input.ts'
 
 function inputOf(variant: string, options?: Partial<ServiceOptions>) {
   const workload = inVariant(stockroom(options), variant)
@@ -18,7 +19,8 @@ function inputOf(variant: string, options?: Partial<ServiceOptions>) {
   const { operations } = baselinePlan(workload, 40)
   const records = operations.flatMap(send => {
     if (send.f !== 'send') return []
-    const part = (name: 'key' | 'value') => partOf(definition.feeds[send.size]!, name, FIRST_ID + send.id, send.key)
+    const part = (name: 'key' | 'value') =>
+      partOf(definition.feeds[feedIndexOf(send)]!, name, FIRST_ID + send.id, send.key)
     const text = Buffer.from(bytesOf(part('value')!)).toString()
     return { ...JSON.parse(text), text, key: part('key'), topic: send.topic, at: send.at }
   })

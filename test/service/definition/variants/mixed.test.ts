@@ -27,6 +27,7 @@ import { createTrialRunner } from '../../../../src/campaign/subjects/simulation/
 import { LONG, NIGHTLY } from '../../../long.ts'
 import { stockroom } from './stockroom.ts'
 import { variedDefinition } from '../../../../src/service/definition/variants/variation.ts'
+import { feedIndexOf } from '../../../../src/config/input.ts'
 
 const file = './samples.jsonl'
 const postgres = {
@@ -71,7 +72,10 @@ function recordsOf(workload: Workload, { variant, operations }: Plan) {
   const definition = inVariant(workload, variant).serviceDefinition as ResolvedService & SeededDefinition
   const records = operations.flatMap(send => {
     if (send.f !== 'send') return []
-    const value = partOf(definition.feeds[send.size]!, 'value', FIRST_ID + send.id, send.key) as Record<string, unknown>
+    const value = partOf(definition.feeds[feedIndexOf(send)]!, 'value', FIRST_ID + send.id, send.key) as Record<
+      string,
+      unknown
+    >
     return { value, sentAt: send.at, isSpared: definition.isSpared!(send.topic, FIRST_ID + send.id) }
   })
   return { records, entities: [...groupBy(records, ({ value }) => value['accountId']).values()] }

@@ -40,7 +40,9 @@ function runSilenced(more: Partial<ServiceDefinition>) {
 
 it('does not blame a service when kafkajs keeps a connection that has gone silent', LONG, async () => {
   const { verdict, findings } = await runSilenced({})
-  expect(findings).toMatchObject([{ anomaly: 'no-progress', status: 'known', known: { mend: 'kafkajs 2.2.4' } }])
+  expect(findings).toMatchObject([
+    { anomaly: 'no-progress', status: 'known', known: { source: 'client', fix: 'kafkajs 2.2.4' } },
+  ])
   expect(findings[0]!.contradiction).toContain('a connection that has gone silent')
   expect(verdict).toBe('valid')
 })

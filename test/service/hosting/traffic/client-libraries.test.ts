@@ -88,7 +88,7 @@ describe('a stall', () => {
     expect(of(stallOf('main', 'orders-0'))).toMatchObject({
       status: 'bad',
       suspected: {
-        known: { mend: 'kafkajs 2.2.4', link: 'https://github.com/tulios/kafkajs/pull/1783' },
+        known: { source: 'client', fix: 'kafkajs 2.2.4', link: 'https://github.com/tulios/kafkajs/pull/1783' },
         connections: [connection],
       },
     })
