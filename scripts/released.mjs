@@ -54,6 +54,11 @@ const RELEASES = [
     commit: '1fadaabbcb17fa9eae2c3f479ce4e8dc681ba631',
     folder: join(ROOT, '.released/.later/1fadaabb'),
   },
+  {
+    name: '1bec3ac63',
+    commit: '1bec3ac634f6600708383987290d9d0d88c51aa4',
+    folder: join(ROOT, '.released/.later/1bec3ac63'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

@@ -11,6 +11,7 @@ export const RELEASES = [
   { commit: 'c31f6158', version: '0.5.0', build: '22d8c9e47e8b0e3e' },
   { commit: '701697b0', version: '0.6.0', build: '98c2f8dd15bae49d' },
   { commit: '1fadaabb', version: '0.7.0', build: 'f442465fcda7c199' },
+  { commit: '1bec3ac63', version: '0.8.0', build: 'e01030223b5f7a9e' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']
