@@ -365,6 +365,8 @@ export interface Workload extends InModes {
   readonly isAsync?: boolean
   /** Made by `defineService`: its plans have a typical cluster, unless the options ask for more. */
   readonly isService?: boolean
+  /** Only of a service: the value of `TZ` for the functions of its definition. */
+  readonly timeZone?: string
   /** Only of a service: its entry performs generated operations. */
   readonly hasGenerator?: boolean
   /** With `hasGenerator`: what worker threads may ask of that generator. */

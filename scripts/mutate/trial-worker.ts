@@ -2,6 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import type { Finding } from '../../checkers/contract.ts'
 import { selectCheckers } from '../../checkers/index.ts'
+import { PULSE } from '../../src/base/runtime/pulse.ts'
 import { jobOf, planOfJob } from '../../src/campaign/subjects/simulation/jobs.ts'
 import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
@@ -39,7 +40,6 @@ async function run({ index, follows }: Order): Promise<Ending> {
       shrinkBudget: 0,
       mayShrink: async () => follows,
       followWithin: boundsOf(DEFAULT_GENERATE_OPTIONS),
-      progress: { wants: kind => kind === 'raft-append', observe: progress },
     })
     const bad = result.findings.filter(({ status }) => status === 'bad')
     const failed: Failed =
@@ -54,4 +54,5 @@ async function run({ index, follows }: Order): Promise<Ending> {
   return isEndless() ? { name, digest: '', failed: { by: 'endless', what: 'a loop without end' } } : ending
 }
 
+PULSE.subscribe(() => progress())
 parentPort!.on('message', (order: Order) => void run(order).then(ending => parentPort!.postMessage(ending)))

@@ -1,18 +1,11 @@
 /** Jest gives a test its own `process.env` and `console`. Trials use both while they run, as in other test runners. */
 import { replaceGlobals } from '../../../workloads/user/globals/replace-globals.ts'
+import { setVariables } from '../../base/runtime/set-variables.ts'
 import type { Realm } from './copy-into.ts'
 
 let running = 0
 const restores: (() => void)[] = []
 let original: { readonly env: NodeJS.ProcessEnv; readonly warn: Console['warn'] }
-
-/** Assigning a new object to `process.env` would not change the variables of the real process. */
-function setVariables(env: NodeJS.ProcessEnv): void {
-  for (const name of new Set([...Object.keys(process.env), ...Object.keys(env)])) {
-    if (env[name] === undefined) delete process.env[name]
-    else if (process.env[name] !== env[name]) process.env[name] = env[name]
-  }
-}
 
 /** Jest would print the frames of this package below each warning. */
 function withoutStack(warn: () => void): void {

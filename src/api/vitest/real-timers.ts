@@ -5,6 +5,7 @@
 import timers from 'node:timers'
 import timersPromises from 'node:timers/promises'
 import { originalOf } from '../../../workloads/user/globals/replace-globals.ts'
+import { inBorrowedThread } from '../../base/runtime/borrowed-thread.ts'
 
 type Holder = Record<string, unknown>
 
@@ -54,12 +55,12 @@ function suspendFakes(): () => void {
 let running = 0
 const resumes: (() => void)[] = []
 
-/** Calls may overlap: the fakes return when the last has ended. */
+/** Calls may overlap: when the last has ended, the fakes return, and all else that trials have replaced. */
 export async function withRealTimers<T>(run: () => Promise<T>): Promise<T> {
   running++
   resumes.push(suspendFakes())
   try {
-    return await run()
+    return await inBorrowedThread(run)
   } finally {
     if (--running === 0) for (const resume of resumes.splice(0).reverse()) resume()
   }

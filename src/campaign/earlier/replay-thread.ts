@@ -1,7 +1,7 @@
 /**
  * Replays stored failures in a thread, which can be stopped if an edit has put an endless loop into the user's code.
  */
-import { SHARE_ENV, Worker } from 'node:worker_threads'
+import { Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
 import { workerResult } from '../../base/worker-result.ts'
 import type { ReplayedPin } from '../../replay/replay-pin.ts'
@@ -29,7 +29,7 @@ export class ReplayThread {
 
   /** @returns a sentence if the replay has no result */
   async replay(job: ReplayJob, signal: AbortSignal): Promise<ReplaySummary | string> {
-    const worker = (this.worker ??= new Worker(SCRIPT, { env: SHARE_ENV }).on('error', () => void this.close()))
+    const worker = (this.worker ??= new Worker(SCRIPT).on('error', () => void this.close()))
     const timer = setTimeout(() => void this.close(), TIMEOUT_MS)
     let why = 'the replay did not finish'
     const stopWatching = watchForLoop(worker.threadId, place => {

@@ -2,7 +2,7 @@
  * Runs the diagnosis of `trial doctor` for a simulated service in a worker thread. If the service never yields to the
  * event loop, the main thread ends the worker and reports where the service was looping.
  */
-import { SHARE_ENV, Worker } from 'node:worker_threads'
+import { Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { workerResult } from '../../base/worker-result.ts'
@@ -22,11 +22,10 @@ function ofEndlessLoop(service: string, loopsAt: string): Diagnosed {
 }
 
 export async function diagnoseInThread(request: DoctorRequest): Promise<Diagnosed> {
-  // With a copy of the environment, the thread could not change its time zone, as trials of services do.
-  const worker = new Worker(programFile('src/init/doctor/doctor-worker.js'), {
-    env: SHARE_ENV,
-    workerData: request,
-  }).on('error', () => {})
+  const worker = new Worker(programFile('src/init/doctor/doctor-worker.js'), { workerData: request }).on(
+    'error',
+    () => {},
+  )
   const looping = new AbortController()
   const stopWatching = watchForLoop(worker.threadId, place => looping.abort(place))
   try {

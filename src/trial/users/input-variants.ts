@@ -21,19 +21,17 @@ import { surveyPoints } from './scenario-trial.ts'
 import { countsAs, type RunList } from '../../plan/conditions/run-list.ts'
 import { givesOnlyRisks, unstatedOf } from '../../plan/conditions/unstated.ts'
 
-type Progress = Pick<RunOptions, 'progress'>
-
 const ofBaselines = new WeakMap<Workload, string | undefined>()
 const ofBriefRuns = new WeakMap<Workload, string | undefined>()
 
 /** The most promising comes first. It needs no run but the baseline of the input as the definition gives it. */
-export async function variantsOf(workload: Workload, options: Progress = {}): Promise<readonly string[]> {
-  return workload.variants?.names?.(await surveyPoints(inVariant(workload, undefined), options)) ?? []
+export async function variantsOf(workload: Workload): Promise<readonly string[]> {
+  return workload.variants?.names?.(await surveyPoints(inVariant(workload, undefined))) ?? []
 }
 
 /** Returns the variants with pairs of records for one row, either those that can fail a campaign or the others. */
-export async function collisionsOf(workload: Workload, areRequired: boolean, options: Progress) {
-  await surveyPoints(workload, options)
+export async function collisionsOf(workload: Workload, areRequired: boolean) {
+  await surveyPoints(workload)
   const { conditions } = workload.facts!
   const names = new Set([...(workload.variants?.collisions?.() ?? []), ...(conditions.statedCollisions ?? [])])
   return [...names].filter(name => givesOnlyRisks(conditions, name) !== areRequired)
@@ -43,11 +41,11 @@ export async function collisionsOf(workload: Workload, areRequired: boolean, opt
  * Why no trial may have this variant. It runs the variant's baseline, which its trials need anyway.
  * @param isBrief decide from about a dozen steps, for a variant that may never get a trial
  */
-export async function whyDropped(workload: Workload, name: string, options: Progress = {}, isBrief = false) {
+export async function whyDropped(workload: Workload, name: string, isBrief = false) {
   const varied = inVariant(workload, name)
   const reasons = isBrief ? ofBriefRuns : ofBaselines
   if (reasons.has(varied)) return reasons.get(varied)
-  const runsOf = (one: Workload) => limitedControlRuns(baselinePlan(one, 1), one, options)
+  const runsOf = (one: Workload) => limitedControlRuns(baselinePlan(one, 1), one, {})
   const reason = await withMaskedErrors(baselinePlan(workload, 1), workload, async () => {
     try {
       return masked(await workload.variants!.whyDropped!(name, runsOf, isBrief))
@@ -73,13 +71,8 @@ export function reasonOfError(workload: Workload, name: string, error: unknown):
   return masked(isError(error) ? error.message : String(error))
 }
 
-export const whyUnusable = (
-  workload: Workload,
-  name: string,
-  options: Progress,
-  isBrief = false,
-): Promise<string | undefined> =>
-  whyDropped(workload, name, options, isBrief).catch((error: unknown) => reasonOfError(workload, name, error))
+export const whyUnusable = (workload: Workload, name: string, isBrief = false): Promise<string | undefined> =>
+  whyDropped(workload, name, isBrief).catch((error: unknown) => reasonOfError(workload, name, error))
 
 interface ChosenUpdates {
   /** The variants `updates` to run. They run after all other input, so that a risk hides no failure. */
@@ -105,16 +98,16 @@ export interface ExperimentInputs extends ChosenUpdates {
 
 const inputs = new WeakMap<Workload, ExperimentInputs>()
 
-export async function experimentInputs(workload: Workload, options: Progress = {}): Promise<ExperimentInputs> {
+export async function experimentInputs(workload: Workload): Promise<ExperimentInputs> {
   if (inputs.has(workload)) return inputs.get(workload)!
-  const names = await variantsOf(workload, options)
-  const whyNot: WhyNot = (name, isBrief) => whyUnusable(workload, name, options, isBrief)
+  const names = await variantsOf(workload)
+  const whyNot: WhyNot = (name, isBrief) => whyUnusable(workload, name, isBrief)
   const { mixed, dropped, inapplicable } = await acceptedMix(
     names.filter(canBeMixed),
     whyNot,
     workload.facts?.smallInput !== undefined,
   )
-  const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct', options)) === undefined
+  const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct')) === undefined
   const single = hasDistinct ? 'distinct' : undefined
   const needsSingle = single !== mixed && workload.variants!.hidesLosses!(mixed, single)
   // A service that rejects the many steps of a lasting entity may still accept the variant alone.
@@ -176,11 +169,11 @@ export async function chooseUpdates(
  * Returns the mixed input without its entities, if it has both entities and other values. A service that retries spends
  * a whole outage on the steps of entities, so no record with another value would ever meet an error.
  */
-export async function valuesAlone(workload: Workload, options: Progress): Promise<readonly string[]> {
-  const { mixed } = await experimentInputs(workload, options)
+export async function valuesAlone(workload: Workload): Promise<readonly string[]> {
+  const { mixed } = await experimentInputs(workload)
   const values = mixed === undefined ? [] : partsOfVariant(mixed).filter(part => !sharesEntities(part))
   const name = mixedName(values)
-  return values.length === 0 || name === mixed || (await whyUnusable(workload, name, options)) ? [] : [name]
+  return values.length === 0 || name === mixed || (await whyUnusable(workload, name)) ? [] : [name]
 }
 
 /** Each try costs a run, so the parts run one by one only if the service rejects their mix. */
@@ -219,9 +212,9 @@ export async function acceptedMix(names: readonly string[], whyNot: WhyNot, isBr
 }
 
 /** @param name what the user has asked for. @throws TrialError('config') if its trials would prove nothing */
-export async function checkVariant(workload: Workload, name: string | undefined, options: Progress): Promise<void> {
-  const why = name && workload.variants && (await whyDropped(workload, name, options))
-  if (why !== undefined) throw unusableVariant(workload, name!, why, await variantsOf(workload, options))
+export async function checkVariant(workload: Workload, name: string | undefined): Promise<void> {
+  const why = name && workload.variants && (await whyDropped(workload, name))
+  if (why !== undefined) throw unusableVariant(workload, name!, why, await variantsOf(workload))
 }
 
 /** @param names all variants of the service */

@@ -10,6 +10,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import timersPromises from 'node:timers/promises'
 import { replaceLocaleFunctions } from '../../../src/simulator/api/node/locale.ts'
+import { withoutZone } from '../../../src/simulator/api/node/time-zone.ts'
 import { Immediate, Timeout, type Timers } from '../../../src/simulator/api/node/timers.ts'
 import { temporalClockOf, temporalIn } from '../../../src/simulator/api/node/temporal.ts'
 
@@ -138,7 +139,7 @@ const DATE_HANDLER: ProxyHandler<Function> = {
   },
   construct(original, given, target) {
     const now = given.length === 0 ? virtualFunctions('new Date', DATE_HANDLER.construct!)?.Date.now() : undefined
-    return Reflect.construct(original, now === undefined ? given : [now], originalOf(target) as Function)
+    return Reflect.construct(original, now === undefined ? withoutZone(given) : [now], originalOf(target) as Function)
   },
 }
 
@@ -169,11 +170,7 @@ function updateNamedImports(hasChanged: boolean): void {
   hasNamedImports = true
 }
 
-/**
- * Replaces the functions of a global object and of Node's modules, unless they are replaced already.
- * @returns a function that puts back the functions that this call has found
- */
-export function replaceGlobals(realm: Realm): () => void {
+function replacer() {
   const restores: (() => void)[] = []
   const set = (holder: object, name: string, value: unknown): void => {
     const found: unknown = Reflect.get(holder, name)
@@ -190,6 +187,28 @@ export function replaceGlobals(realm: Realm): () => void {
     originals.set(replacement, original)
     set(holder, name, replacement)
   }
+  const replaceDateIn = (realm: Realm): void => {
+    replace(realm, 'Date', DATE_HANDLER)
+    // Libraries recognize a date by `value.constructor === Date`.
+    if (realm.Date.prototype.constructor === originalOf(realm.Date))
+      set(realm.Date.prototype, 'constructor', realm.Date)
+  }
+  return { restores, replace, replaceDateIn }
+}
+
+/** Replaces only `Date`, whose constructor must know the time zone of a trial. @returns as `replaceGlobals` */
+export function replaceDate(realm: Realm): () => void {
+  const { restores, replaceDateIn } = replacer()
+  replaceDateIn(realm)
+  return () => restores.forEach(restore => restore())
+}
+
+/**
+ * Replaces the functions of a global object and of Node's modules, unless they are replaced already.
+ * @returns a function that puts back the functions that this call has found
+ */
+export function replaceGlobals(realm: Realm): () => void {
+  const { restores, replace, replaceDateIn } = replacer()
   for (const [holder = {}, group, prefix, names] of placesIn(realm))
     for (const name of names)
       replace(holder, name, CLEAR.includes(name) ? CLEAR_HANDLER : callHandler(group, name, prefix + name))
@@ -197,9 +216,7 @@ export function replaceGlobals(realm: Realm): () => void {
   if (temporal?.Now !== undefined)
     for (const [name, virtual] of Object.entries(temporalClockOf(temporal, virtualWallClock)))
       replace(temporal.Now, name, temporalHandler(name, virtual))
-  replace(realm, 'Date', DATE_HANDLER)
-  // Libraries recognize a date by `value.constructor === Date`.
-  if (realm.Date.prototype.constructor === originalOf(realm.Date)) set(realm.Date.prototype, 'constructor', realm.Date)
+  replaceDateIn(realm)
   const { performance } = realm
   if (replaceTimeOrigin(performance)) restores.push(() => Reflect.deleteProperty(performance, 'timeOrigin'))
   updateNamedImports(restores.length > 0)

@@ -27,6 +27,8 @@ let mayOutliveTrial = false
 /** Each puts back the globals that a running trial has replaced. */
 const restores: (() => void)[] = []
 
+export const untilTrialsEnd = (restore: () => void): void => void restores.push(restore)
+
 /** A real socket or timer can wake a client after its trial. Its errors must then still be known as the client's. */
 export function keepContextsAfterTrials(): void {
   mayOutliveTrial = true
@@ -63,7 +65,7 @@ export class VirtualGlobals implements TimerOwner {
     this.running = { functions: this.functions(), now: () => host.now(), fail: host.fail, creates: host.creates }
     // Even if they are registered, a test may have put other functions in place.
     restores.push(replaceGlobals(globalThis))
-    catchRejections(REJECTIONS)
+    catchRejections(REJECTIONS, () => mayOutliveTrial)
     resourceHook.enable()
   }
 

@@ -7,6 +7,7 @@ import { promiseHooks } from 'node:v8'
 import { isMainThread, threadId } from 'node:worker_threads'
 import { VIRTUAL_CONTEXT } from '../../../../workloads/user/globals/replace-globals.ts'
 import { callingStack, userPlace } from '../../../../workloads/user/scripts/user-place.ts'
+import { changeUntilReturn } from '../../../base/runtime/borrowed-thread.ts'
 import { inspector } from '../../../base/runtime/debugging.ts'
 import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../../base/runtime/running-code.ts'
 
@@ -59,7 +60,8 @@ function sample(): Sample {
 /** Lets `watchForLoop` look into the calling thread. */
 export function allowSamples(): void {
   const value = (asked: number): Sample | undefined => (asked === threadId ? sample() : undefined)
-  Reflect.defineProperty(globalThis, Symbol.for(SAMPLER), { value, configurable: true })
+  const name = Symbol.for(SAMPLER)
+  changeUntilReturn(globalThis, name, () => Reflect.defineProperty(globalThis, name, { value, configurable: true }))
 }
 
 /** @returns a function that stops the sampling */

@@ -6,9 +6,9 @@ import { readFileSync } from 'node:fs'
 import type { Finding } from '../../../../checkers/contract.ts'
 import { BUILT_IN_WORKLOADS } from '../../../../workloads/index.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
+import { inRegionOf } from '../../../../workloads/user/globals/trial-zone.ts'
 import { sourceStack } from '../../../base/runtime/source-stack.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import { metadataOf } from '../../../plan/metadata-mode.ts'
 import type { WorkerOptions } from './options.ts'
 import { type CampaignJob, type TrialSummary, summaryOf, withoutResult } from '../trial-summary.ts'
 import { boundsOf } from '../../../trial/follow/follow-violation.ts'
@@ -49,10 +49,7 @@ export async function createTrialRunner(
   }
   const { witnesses, scenarios, reports } = options
   if (reports !== undefined) setStartedAs(reports.startedAs)
-  const { isInterrupted, onProgress } = host
-  // As long as virtual time advances, the servers append to the metadata log, or at least fetch from each other.
-  const modes = [metadataOf(options.generate), ...workloads.map(({ given }) => given?.cluster?.metadata)]
-  const pulse = modes.includes('zookeeper') ? 'request-sent' : 'raft-append'
+  const { isInterrupted } = host
   const checkOptions: CheckPlanOptions = {
     shrinkBudget: options.shrinkBudget,
     keepsServers: options.generate.small !== undefined,
@@ -60,7 +57,6 @@ export async function createTrialRunner(
     failOnClusterBug: options.failOnClusterBug === true,
     situations: options.search === 'learning',
     ...(isInterrupted === undefined ? {} : { isInterrupted }),
-    ...(onProgress === undefined ? {} : { progress: { wants: kind => kind === pulse, observe: onProgress } }),
     ...(options.checkers === undefined ? {} : { checkers: options.checkers }),
     ...(options.without === undefined ? {} : { without: options.without }),
     ...(options.follows === true ? { followWithin: boundsOf(options.generate) } : {}),
@@ -72,7 +68,9 @@ export async function createTrialRunner(
     const scenario = scenarios?.[job.index % scenarios.length]
     const generate = { ...options.generate, workload: job.workload, ...(scenario && { scenario }) }
     const list = workload.facts && new RunList(workload.facts.conditions)
-    return runJob({ job, workload, options: { ...options, generate }, checkOptions, host, list })
+    const run = () => runJob({ job, workload, options: { ...options, generate }, checkOptions, host, list })
+    // The generators of a service run between the runs of its trial.
+    return workload.timeZone === undefined ? run() : inRegionOf(workload, run)
   }
 }
 

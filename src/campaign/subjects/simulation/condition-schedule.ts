@@ -25,7 +25,7 @@ import { collisionsOf, experimentInputs, whyUnusable } from '../../../trial/user
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import type { ScheduleOptions } from './options.ts'
 import type { ScheduledTrial, ScheduledWork } from './schedule.ts'
-import { progressOf, type TrialContext } from './trial-context.ts'
+import { type TrialContext } from './trial-context.ts'
 import { givesOnlyRisks } from '../../../plan/conditions/unstated.ts'
 
 /** They make a service handle a record again, or let two instances work on it. */
@@ -54,13 +54,11 @@ export const onlyStated = (conditions: Conditions, { facts }: Workload): Conditi
 export class ConditionSchedule {
   private readonly context: TrialContext
   private readonly workload: Workload
-  private readonly progress: ReturnType<typeof progressOf>
   private readonly hasUsualFaults: boolean
 
   constructor(context: TrialContext) {
     this.context = context
     this.workload = context.workload
-    this.progress = progressOf(context)
     this.hasUsualFaults = hasUsualFaults(context.options.generate)
   }
 
@@ -106,12 +104,12 @@ export class ConditionSchedule {
 
   /** The input variants that can fail the campaign. */
   async variants(): Promise<Pick<ScheduledWork, 'mixed' | 'variants' | 'collisions'>> {
-    const { mixed, others } = await experimentInputs(this.workload, this.progress)
+    const { mixed, others } = await experimentInputs(this.workload)
     const isRequired = (name: string): boolean => !givesOnlyRisks(this.workload.facts!.conditions, name)
     return {
       mixed: mixed !== undefined && isRequired(mixed) ? mixed : undefined,
       variants: others.filter(isRequired),
-      collisions: await collisionsOf(this.workload, true, this.progress),
+      collisions: await collisionsOf(this.workload, true),
     }
   }
 
@@ -144,29 +142,29 @@ export class ConditionSchedule {
 
   /** A kill before the commit brings back all steps of an entity, after the last of them has taken effect. */
   private async redelivery(variant: string): Promise<readonly Experiment[]> {
-    const { workload, progress } = this
-    const { points } = await surveyPoints(inVariant(workload, variant), progress)
+    const { workload } = this
+    const { points } = await surveyPoints(inVariant(workload, variant))
     const commit = points.find(({ name }) => name.startsWith('before OffsetCommit'))
     if (!workload.facts!.restarts) return []
     return commit ? [[{ fault: 'kill', point: commit.name }]] : (await this.firstTier(['kill'], variant)).slice(0, 1)
   }
 
   private async firstTier(faults: readonly ExperimentFault[], variant?: string): Promise<readonly Experiment[]> {
-    const { workload, progress } = this
-    const { points } = await surveyPoints(inVariant(workload, variant), progress)
+    const { workload } = this
+    const { points } = await surveyPoints(inVariant(workload, variant))
     return planSweep(points, { faults, seed: this.context.job.seed }).firstTier
   }
 
   /** @param aimedAt the variant whose injection points the experiments have, which costs a baseline of its own */
   async plan(variant?: string, aimedAt?: string): Promise<ConditionPlan> {
-    const { workload, progress } = this
-    const baseline = await surveyPoints(inVariant(workload, aimedAt), progress)
+    const { workload } = this
+    const baseline = await surveyPoints(inVariant(workload, aimedAt))
     const { facts } = inVariant(workload, variant)
     return planConditions(facts, baseline, { runtime: 'entry', faults: sweptFaults(this.context.options.generate) })
   }
 
   async unlessDropped(variant: string | undefined): Promise<string | undefined> {
-    const why = variant && (await whyUnusable(this.workload, variant, this.progress))
+    const why = variant && (await whyUnusable(this.workload, variant))
     if (why === undefined) return variant
     if (isRejection(why)) this.context.list!.addVariant(variant!, 'dropped', why)
     return undefined

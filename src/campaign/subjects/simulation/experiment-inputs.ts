@@ -12,7 +12,6 @@ import { allowsTypical } from '../../../plan/service/typical-cluster.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../../replay/reproduce-lines.ts'
 import type { SeededFailure } from '../../../replay/run-store/report-failure.ts'
-import type { RunOptions } from '../../../trial/run-plan.ts'
 import { experimentInputs, reasonOfError, valuesAlone } from '../../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import type { ScheduleOptions, WorkerOptions } from './options.ts'
@@ -21,14 +20,13 @@ import { withFault } from './rare-faults.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import { runUntilInjected } from './second-try.ts'
 import { withInput } from './shared-input.ts'
-import { type CheckedRun, progressOf, type Runner, type TrialContext } from './trial-context.ts'
+import { type CheckedRun, type Runner, type TrialContext } from './trial-context.ts'
 import { outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 import { addCodeCounts, type CodeCounts } from '../../../base/runtime/code-counts.ts'
 import { countsAs, type RunList } from '../../../plan/conditions/run-list.ts'
 import { givesOnlyRisks, unstatedOf } from '../../../plan/conditions/unstated.ts'
 import { unexplainedIn } from './unexplained-records.ts'
 
-type Progress = Pick<RunOptions, 'progress'>
 type ScheduledInputs = Pick<Scheduled, 'entry' | 'run' | 'turn' | 'firstTierEnd'>
 
 /** Whoever names conditions, a variant or an unsafe cluster gets only that. */
@@ -39,15 +37,15 @@ export const mixesInput = ({ generate, sweepsEvery }: ScheduleOptions, { variant
   allowsTypical({ ...generate, families: [], exotic: false })
 
 /** Returns the injection points of the definition's input, and those that only the variants of experiments reach. */
-export async function sweptPoints(workload: Workload, options: WorkerOptions, progress: Progress) {
-  const given = await surveyPoints(workload, progress)
+export async function sweptPoints(workload: Workload, options: WorkerOptions) {
+  const given = await surveyPoints(workload)
   if (!mixesInput(options, workload)) return given
-  const { mixed, updates } = await experimentInputs(workload, progress)
+  const { mixed, updates } = await experimentInputs(workload)
   const onlyIn = (one: SurveyedPoints, other: SurveyedPoints) => one.points.filter(({ name }) => !has(other, name))
   let all = given
   for (const variant of [mixed, ...updates]) {
     if (options.skipsRisks && variant !== undefined && givesOnlyRisks(workload.facts!.conditions, variant)) continue
-    const own = await surveyPoints(inVariant(workload, variant), progress)
+    const own = await surveyPoints(inVariant(workload, variant))
     if (onlyIn(own, all).length > 0) all = { ...own, points: [...own.points, ...onlyIn(all, own)] }
   }
   const samplesAt = (point: string) => given.points.find(({ name }) => name === point)?.samples ?? []
@@ -80,7 +78,6 @@ class ExperimentRuns {
   private readonly scheduled: ScheduledInputs
   private readonly context: TrialContext
   private readonly runner: Runner
-  private readonly progress: Progress
   /** The runs that count for the verdict, by their input variant. */
   private readonly done = new Map<string | undefined, CheckedRun>()
   private readonly list: RunList
@@ -91,7 +88,6 @@ class ExperimentRuns {
     this.context = context
     this.runner = runner
     this.list = context.list!
-    this.progress = progressOf(context)
   }
 
   async runAll(): Promise<'interrupted' | undefined> {
@@ -99,7 +95,7 @@ class ExperimentRuns {
     // A scenario keeps the result that it has with the input of the definition, which also needs no further baseline.
     if (options.generate.scenario !== undefined && (await this.hasPoints(undefined))) await this.runGiven()
     if (this.isDecided) return
-    const { unstatedUpdates, dropped } = await experimentInputs(workload, this.progress)
+    const { unstatedUpdates, dropped } = await experimentInputs(workload)
     for (const [name, why] of Object.entries(dropped)) this.list.addVariant(name, 'dropped', why)
     for (const name of unstatedUpdates) this.list.addVariant(name, 'not-sent')
     for (const variant of await this.inputs()) {
@@ -109,7 +105,7 @@ class ExperimentRuns {
       if (!isTested && (await this.hasPoints(undefined))) await this.runGiven()
       if (this.isDecided) return
     }
-    const { aims } = await surveyPoints(workload, this.progress)
+    const { aims } = await surveyPoints(workload)
     const areWeak = [...this.done.values()].every(isWeak)
     if (this.done.size === 0 || (areWeak && aims?.isPossible(this.faults[0]!))) await this.runGiven()
   }
@@ -118,14 +114,14 @@ class ExperimentRuns {
   private async inputs(): Promise<readonly (string | undefined)[]> {
     const { options, workload } = this.context
     const { entry } = this.scheduled
-    const { all, updates } = await experimentInputs(workload, this.progress)
+    const { all, updates } = await experimentInputs(workload)
     const wanted = updates.filter(name => !options.skipsRisks || !givesOnlyRisks(workload.facts!.conditions, name))
     const inputs = entry.kind === 'experiment' ? entry.inputs : 'all'
     // Only the input of the definition gets the user's check.
     if (inputs === 'entities') return [...(workload.facts!.hasCheck ? [undefined] : []), all.at(-1), ...wanted]
     if (inputs === 'single')
       for (const variant of [...all, ...wanted]) if (await this.hasPoints(variant)) return [variant]
-    const values = this.faults[0]?.fault === 'refuse' ? await valuesAlone(workload, this.progress) : []
+    const values = this.faults[0]?.fault === 'refuse' ? await valuesAlone(workload) : []
     return [...all, ...values, ...wanted]
   }
 
@@ -157,10 +153,10 @@ class ExperimentRuns {
   /** A point that no baseline names may still be reached: after an earlier fault, or under a name with its host. */
   private async hasPoints(variant: string | undefined): Promise<boolean> {
     const { workload, options } = this.context
-    const survey = await surveyPoints(inVariant(workload, variant), this.progress)
+    const survey = await surveyPoints(inVariant(workload, variant))
     const lacking = this.faults.filter(({ point }) => !has(survey, point))
     if (lacking.length === 0) return true
-    const known = await sweptPoints(workload, options, this.progress)
+    const known = await sweptPoints(workload, options)
     return !lacking.some(({ point }) => has(known, point))
   }
 

@@ -1,5 +1,6 @@
 /** One trial of a campaign on real brokers. It is neither shrunk nor attributed, and writes its own report. */
 import type { Workload } from '../../../../workloads/contract.ts'
+import { PULSE } from '../../../base/runtime/pulse.ts'
 import { describeKafkaRun } from '../../../replay/kafka-report.ts'
 import { textsOf, withoutReport } from '../../../replay/run-store/report-failure.ts'
 import { homeOf } from '../../../replay/reproduce-lines.ts'
@@ -35,10 +36,10 @@ export async function runKafkaTrial(
   job: CampaignJob,
   workload: Workload,
   options: WorkerOptions,
-  { isInterrupted, onProgress }: TrialHost,
+  { isInterrupted }: TrialHost,
 ): Promise<KafkaTrial | undefined> {
   const onTick = (): void => {
-    onProgress?.()
+    PULSE.publish(undefined)
     if (isInterrupted?.() === true) throw INTERRUPTED
   }
   const { kafka } = options

@@ -97,12 +97,7 @@ export class ProbeRuns {
 
   async simulate(run: ProbeRun): Promise<Omit<FailedTrial, 'finding'>> {
     const { options, workload, checkOptions } = this
-    const plan = await planOfSeed(
-      this.seedOf(run),
-      { ...options.generate, ...this.choiceOf(run) },
-      workload,
-      checkOptions,
-    )
+    const plan = await planOfSeed(this.seedOf(run), { ...options.generate, ...this.choiceOf(run) }, workload)
     return { plan, workload, result: await runAttributed(plan, workload, checkOptions) }
   }
 

@@ -12,7 +12,7 @@ import { collisionsOf, experimentInputs, variantsOf } from '../../../trial/users
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import { ConditionSchedule } from './condition-schedule.ts'
 import type { ProbeShare } from './schedule.ts'
-import { progressOf, type TrialContext } from './trial-context.ts'
+import { type TrialContext } from './trial-context.ts'
 
 export class ProbeSchedule {
   private readonly context: TrialContext
@@ -26,9 +26,8 @@ export class ProbeSchedule {
   /** Runs this trial's share of the probes. A campaign has each probe once. */
   async run(search: RiskSearch, share: ProbeShare): Promise<void> {
     const { workload } = this.context
-    const progress = progressOf(this.context)
-    const { points } = await surveyPoints(workload, progress)
-    const { mixed = [], others } = await experimentInputs(workload, progress)
+    const { points } = await surveyPoints(workload)
+    const { mixed = [], others } = await experimentInputs(workload)
     const { probes } = await this.conditions.plan()
     const combined = await this.combinedProbes()
     const probe = async (one: RiskProbe | undefined): Promise<Conditions> => (one ? search.probe(one) : {})
@@ -39,7 +38,7 @@ export class ProbeSchedule {
       await search.probeCombination(withConditions(choice, { ...choice, variant }))
     }
     const variants = [others, mixed].flat().filter(name => givesOnlyRisks(workload.facts!.conditions, name))
-    const collisions = await collisionsOf(workload, false, progress)
+    const collisions = await collisionsOf(workload, false)
     const all = [
       ...probes.map((one, at) => async () => combine(combined[at], await probe(one))),
       async () => probe(await this.probeOfOrder()),
@@ -56,7 +55,7 @@ export class ProbeSchedule {
     const { workload, options } = this.context
     const { generate, baseSeed = '' } = options
     return combinedProbes({
-      ...(await surveyPoints(workload, progressOf(this.context))),
+      ...(await surveyPoints(workload)),
       ...(await this.conditions.plan()),
       seed: baseSeed,
       faults: sweptFaults(generate).filter(one => workload.facts!.restarts || (one !== 'kill' && one !== 'deploy')),
@@ -67,7 +66,7 @@ export class ProbeSchedule {
   /** Where each record has a key of its own, only a variant has an order to keep. */
   private async probeOfOrder(): Promise<RiskProbe | undefined> {
     const { workload } = this.context
-    const all = (await variantsOf(workload, progressOf(this.context))).filter(name => workload.variants!.workload(name))
+    const all = (await variantsOf(workload)).filter(name => workload.variants!.workload(name))
     for (const variant of [undefined, ...all]) {
       if ((await this.conditions.plan(variant)).forOrder && (await this.conditions.unlessDropped(variant)) === variant)
         return { ...(await this.conditions.plan(variant, variant)).forOrder!, variant }

@@ -12,7 +12,7 @@ import type { ScheduleOptions } from './options.ts'
 import { rareFaultsOf } from './rare-faults.ts'
 import { plainSchedule, type ScheduledTrial, serviceSchedule, trialAt, type ScheduledWork } from './schedule.ts'
 import { hasSweep } from './sweep-trials.ts'
-import { progressOf, type TrialRun, type TrialContext } from './trial-context.ts'
+import { type TrialRun, type TrialContext } from './trial-context.ts'
 
 export interface Scheduled {
   readonly entry: ScheduledTrial
@@ -40,7 +40,7 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
   const { job, options, workload, list } = context
   const { sweepsEvery: workloads = 1, generate } = options
   const turn = Math.floor(job.index / workloads)
-  await checkVariant(workload, generate.variant, progressOf(context))
+  await checkVariant(workload, generate.variant)
   const conditions = hasConditionSchedule(options, workload) ? new ConditionSchedule(context) : undefined
   // The first trial is random, and should not wait for the baselines of the input variants.
   const isFirst = turn === 0 && hasRandomTrials(generate)
@@ -84,18 +84,16 @@ async function workOf(
 ): Promise<ScheduledWork> {
   const { job, options, workload } = context
   const { generate } = options
-  const progress = progressOf(context)
-  const survey = () => (isBrief ? surveyPoints(workload, progress) : sweptPoints(workload, options, progress))
+  const survey = () => (isBrief ? surveyPoints(workload) : sweptPoints(workload, options))
   const { points = [] } = isSwept(options, workload) ? await survey() : {}
   // An experiment that names a sample runs with the input of the definition.
-  const prunes = hasServiceSchedule(options, workload) ? await surveyPoints(workload, progress) : undefined
+  const prunes = hasServiceSchedule(options, workload) ? await surveyPoints(workload) : undefined
   const request = { faults: sweptFaults(generate, workload), seed: job.seed, prunes }
   const { singles: sweep, firstTier, pruned: covered } = planSweep(points, request)
   const isUsual = prunes !== undefined && sweep.length > 0
   // If the chosen faults fit no injection point, a valid trial at a bound would hide that.
   const lacksFaults = isSwept(options, workload) && sweep.length === 0 && !hasRandomTrials(generate)
-  const inputs =
-    isUsual && !isBrief && mixesInput(options, workload) ? await experimentInputs(workload, progress) : undefined
+  const inputs = isUsual && !isBrief && mixesInput(options, workload) ? await experimentInputs(workload) : undefined
   return {
     points,
     sweep,

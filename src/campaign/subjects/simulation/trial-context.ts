@@ -25,8 +25,6 @@ export interface TrialHost {
   readonly onOrigin?: (origin: SeedOrigin) => void
   /** True stops shrinking. */
   readonly isInterrupted?: () => boolean
-  /** Called as long as virtual time advances, so that an executor can tell a trial that hangs. */
-  readonly onProgress?: () => void
 }
 
 export interface TrialContext {
@@ -38,10 +36,6 @@ export interface TrialContext {
   /** Collects the conditions, variants and risks of the trial's runs. Only a service has one. */
   readonly list: RunList | undefined
 }
-
-/** The options for a baseline, during which the executor must still see that the thread works. */
-export const progressOf = ({ checkOptions: { progress } }: TrialContext): Pick<CheckPlanOptions, 'progress'> =>
-  progress === undefined ? {} : { progress }
 
 /** Together with the options of the campaign, this decides the plan of a run. */
 export interface TrialRun {

@@ -15,7 +15,7 @@ import { ProbeSchedule } from './probe-schedule.ts'
 import type { ProbeShare } from './schedule.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import { runUntilInjected } from './second-try.ts'
-import { type CheckedRun, progressOf, type Runner, type TrialContext } from './trial-context.ts'
+import { type CheckedRun, type Runner, type TrialContext } from './trial-context.ts'
 import { outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 
 const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
@@ -83,7 +83,7 @@ export class TrialProbes {
       return this.runs.run(run)
     }
     const onRisk = async (risk: FoundRisk): Promise<void> => void list.risks.push(await this.runs.riskOf(risk))
-    const { points } = await sweptPoints(workload, options, progressOf(context))
+    const { points } = await sweptPoints(workload, options)
     const search = new RiskSearch(list, execute)
     this.prepareForHang(own)
     if (share !== undefined)

@@ -33,10 +33,8 @@ import { planOfJob } from './jobs.ts'
 import { differenceOf, runsTwice } from './nondeterminism.ts'
 import { type Scheduled, scheduledRun } from './scheduled-run.ts'
 import { hasSweep } from './sweep-trials.ts'
-import { type CheckedRun, type InvalidOutcome, progressOf, type TrialRun, type TrialContext } from './trial-context.ts'
+import { type CheckedRun, type InvalidOutcome, type TrialRun, type TrialContext } from './trial-context.ts'
 import { followUpFields, summaryOfOutcome } from './trial-outcome.ts'
-
-const PROGRESS_EVERY_MS = 1_000
 
 export class TrialStages {
   readonly context: TrialContext
@@ -72,7 +70,7 @@ export class TrialStages {
     const ofJob = run.seed !== job.seed && { seed: job.seed }
     if (scenario === undefined) return { ...planOfJob({ ...job, seed: run.seed }, generate, workload), ...ofJob }
     return {
-      ...(await planOfSeed(run.seed, { ...generate, scenario }, workload, progressOf(this.context))),
+      ...(await planOfSeed(run.seed, { ...generate, scenario }, workload)),
       seed: job.seed,
     }
   }
@@ -146,7 +144,6 @@ export class TrialStages {
     host.onShrunk?.(summary)
     if (summary.failure === undefined || options.reports === undefined || workload.isService !== true) return undefined
     const { startedAs: _, skipsWhatIf, ...reports } = options.reports
-    const alive = setInterval(() => host.onProgress?.(), PROGRESS_EVERY_MS)
     let reported: ReportedFailure | undefined
     try {
       const home = homeOf(workload, options.configFile, options.test)
@@ -158,8 +155,6 @@ export class TrialStages {
       renew?.()
     } catch {
       // If the report is missing, the campaign meets the same error, prints it and sets the exit code.
-    } finally {
-      clearInterval(alive)
     }
     return reported
   }

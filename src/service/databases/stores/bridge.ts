@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { PACKAGE } from '../../../base/package-folder.ts'
-import { SERVER_WAITS } from '../../../base/runtime/server-waits.ts'
+import { PULSE } from '../../../base/runtime/pulse.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
 const THREAD = join(PACKAGE, 'dist/src/service/databases/stores/bridge-thread.js')
@@ -67,7 +67,7 @@ export class Bridge {
       const slice = Math.min(left, SLICE_MS)
       const hasTimedOut = Atomics.wait(this.signal, 0, count, slice) === 'timed-out'
       // Only slow responses count as waiting for a server, so a check that queries in an endless loop is still stopped.
-      if (hasTimedOut) SERVER_WAITS.publish(undefined)
+      if (hasTimedOut) PULSE.publish(undefined)
       left -= hasTimedOut ? slice : Math.min(performance.now() - began, slice)
     }
   }

@@ -9,6 +9,7 @@ import { inspect } from 'node:util'
 import { CLEAN_EXIT } from '../../../base/exit-reason.ts'
 import type { Micros } from '../../../base/time.ts'
 import { DEFAULT_LOCALE } from '../../../simulator/api/node/locale.ts'
+import { DEFAULT_TIME_ZONE, TimeZone } from '../../../simulator/api/node/time-zone.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { Handles } from './handles.ts'
 import { NO_CHAIN } from '../../../simulator/api/node/pace.ts'
@@ -39,6 +40,7 @@ export class Incarnation implements Runner {
   /** Whether callbacks keep their `AsyncLocalStorage` context. It is slow, so loading `async_hooks` turns it on. */
   keepsContext = false
   locale = DEFAULT_LOCALE
+  timeZone = TimeZone.of(DEFAULT_TIME_ZONE)
   private hasEnded = false
   private isFailing = false
   /** The last error that the service did not catch. Its listener for such errors may exit later. */

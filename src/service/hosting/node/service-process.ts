@@ -5,6 +5,7 @@
  */
 import { publishRuntimeEvent } from '../../../base/runtime/debugging.ts'
 import { onReload } from '../../../base/runtime/reload.ts'
+import { DEFAULT_TIME_ZONE, TimeZone } from '../../../simulator/api/node/time-zone.ts'
 import { builtinsOf } from './builtins/builtins.ts'
 import { dynamicCodeOf } from './builtins/dynamic-code.ts'
 import { globalsOf } from './builtins/globals.ts'
@@ -39,7 +40,8 @@ export function startService(surroundings: Surroundings, options: StartOptions):
   // A trace needs the asynchronous context to name the line that began each operation.
   incarnation.keepsContext = surroundings.env.isTraced
   if (options.locale !== undefined) incarnation.locale = options.locale
-  enlist(incarnation, options.environment['TZ'] ?? 'UTC')
+  incarnation.timeZone = TimeZone.of(options.environment['TZ'] ?? DEFAULT_TIME_ZONE)
+  enlist(incarnation)
   const builtin = (name: string): unknown => builtins(name)
   const parts = partsOf(incarnation, { ...options, builtin, loader: () => loader })
   const sqlite = sqliteOf(incarnation, parts.process.cwd)

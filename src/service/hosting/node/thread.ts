@@ -1,20 +1,23 @@
 /**
  * Separates simulated services from the harness, which runs in the same thread. It tracks which simulated process is
  * running, and routes thread-wide things to that process: unhandled rejections, `nextTick` errors and warnings. It also
- * sets the time zone and the locale, blocks real sockets, and restores built-in prototypes between trials.
+ * gives each process its time zone and locale, blocks real sockets, and restores built-in prototypes between trials.
  */
 import { Socket } from 'node:net'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
+import { changeUntilReturn, onThreadReturn, setUntilReturn } from '../../../base/runtime/borrowed-thread.ts'
 import { catchRejections, type RejectionHandler } from '../../../base/runtime/rejections.ts'
 import type { Surroundings } from '../runtime.ts'
 import { oldStyle } from '../../../simulator/api/node/callable.ts'
 import { followProcessLocales } from '../../../simulator/api/node/locale.ts'
+import { type TimeZone, ZONE_SOURCES } from '../../../simulator/api/node/time-zone.ts'
 import { Pristine } from './pristine.ts'
 import { catchingPackage, isCalledByService, prepareStacks, type StackReader } from './stacks.ts'
 
 export interface Runner {
   readonly isOver: boolean
   readonly locale: string
+  readonly timeZone: TimeZone
   readonly env: { peekNow(): number }
   readonly surroundings: Pick<Surroundings, 'trial' | 'threw'>
   /** The global object of the process. */
@@ -46,20 +49,29 @@ interface Process extends Runner {
 }
 
 const processes = new Set<Process>()
+/** From the first process of a trial to its end. A test may change the prototypes between two trials. */
 let pristine: Pristine | undefined
+let isThreadPrepared = false
+
+function prepareThread(): void {
+  isThreadPrepared = true
+  changeUntilReturn(Error, 'prepareStackTrace', () => prepareStacks(() => running && noteThrown))
+  followProcessLocales(() => running?.locale)
+  ZONE_SOURCES.process = () => running?.timeZone
+  catchWarnings()
+  catchErrors()
+  catchConnections()
+  catchLoaders()
+  catchBlobs()
+  onThreadReturn(() => {
+    forgetProcesses()
+    isThreadPrepared = false
+  })
+}
 
 /** Registers a process that is about to start, and cleans up after the processes that have ended. */
-export function enlist(process: Process, timeZone: string): void {
-  if (pristine === undefined) {
-    prepareStacks(() => running && noteThrown)
-    followProcessLocales(() => running?.locale)
-    pristine = new Pristine()
-    catchWarnings()
-    catchErrors()
-    catchConnections()
-    catchLoaders()
-    catchBlobs()
-  }
+export function enlist(process: Process): void {
+  if (!isThreadPrepared) prepareThread()
   catchRejections(REJECTIONS)
   for (const known of processes) {
     // Processes of an earlier trial may never have ended.
@@ -68,9 +80,9 @@ export function enlist(process: Process, timeZone: string): void {
     processes.delete(known)
   }
   // Prototypes are restored only when no process is alive, because a live process may rely on its changes.
-  if (processes.size === 0) pristine.restore()
+  if (processes.size === 0) pristine?.restore()
+  pristine ??= new Pristine()
   processes.add(process)
-  setTimeZone(timeZone)
 }
 
 /** Undoes the changes that a trial's processes made in the thread, so the harness and later trials do not see them. */
@@ -79,6 +91,7 @@ export function forgetProcesses(): void {
   for (const { cleanups } of processes) for (const cleanup of cleanups) cleanup()
   processes.clear()
   pristine?.restore()
+  pristine = undefined
 }
 
 /** The process in which each unhandled rejection occurred. */
@@ -104,7 +117,7 @@ const REJECTIONS: RejectionHandler = {
  * service instead of the harness, and the callbacks of a process that has ended are dropped.
  */
 function catchErrors(): void {
-  let nextTick = process.nextTick.bind(process) as (...given: readonly unknown[]) => void
+  let nextTick = process.nextTick as (...given: readonly unknown[]) => void
   const guarded = (code: (...given: readonly unknown[]) => void, ...given: readonly unknown[]): void => {
     const runner = running
     if (runner === undefined) return nextTick(code, ...given)
@@ -126,6 +139,7 @@ function catchErrors(): void {
       if (value !== guarded) nextTick = value
     },
   })
+  onThreadReturn(() => Object.defineProperty(process, 'nextTick', { value: nextTick, writable: true }))
 }
 
 /**
@@ -135,11 +149,11 @@ function catchErrors(): void {
 function catchConnections(): void {
   const prototype = Socket.prototype as { connect: (this: Socket, ...given: readonly unknown[]) => Socket }
   const { connect } = prototype
-  prototype.connect = function (...given) {
+  setUntilReturn(prototype, 'connect', function (this: Socket, ...given: readonly unknown[]) {
     if (running === undefined || this instanceof SimulatedSocket) return Reflect.apply(connect, this, given)
     const error = Object.assign(new Error('the simulation offers no real sockets'), { code: 'ERR_NOT_SIMULATED' })
     return this.destroy(error)
-  }
+  })
 }
 
 /**
@@ -153,14 +167,14 @@ function catchLoaders(): void {
       running !== undefined && isCalledByService(caught)
         ? Reflect.apply(Reflect.get(running.signals, name) as Function, running.signals, given)
         : Reflect.apply(real!, process, given)
-    if (real !== undefined) Reflect.set(process, name, caught)
+    if (real !== undefined) setUntilReturn(process, name, caught)
   }
 }
 
 /** Node 24 reads blobs piece by piece in real time, also for `fetch`. Services get them whole, at once. */
 function catchBlobs(): void {
   const { stream } = Blob.prototype
-  Blob.prototype.stream = function (this: Blob) {
+  setUntilReturn(Blob.prototype, 'stream', function (this: Blob) {
     if (running === undefined) return stream.call(this)
     const pull = async (controller: { enqueue(bytes: Uint8Array): void; close(): void }): Promise<void> => {
       const bytes = new Uint8Array(await this.arrayBuffer())
@@ -168,7 +182,7 @@ function catchBlobs(): void {
       controller.close()
     }
     return new ReadableStream({ pull }) as ReturnType<typeof stream>
-  }
+  })
 }
 
 /** The base class of simulated sockets, which `catchConnections` lets through. */
@@ -177,25 +191,8 @@ export class SimulatedSocket extends oldStyle(Socket) {}
 /** Routes the warnings that Node raises about a service, such as too many listeners, to that service. */
 function catchWarnings(): void {
   const emitWarning = process.emitWarning.bind(process) as (...given: readonly unknown[]) => void
-  process.emitWarning = (...given: readonly unknown[]) => {
+  setUntilReturn(process, 'emitWarning', (...given: readonly unknown[]) => {
     if (running === undefined || running.isOver) emitWarning(...given)
     else (running.signals as unknown as { emitWarning: typeof emitWarning }).emitWarning(...given)
-  }
-}
-
-/** The time zone that this thread has set last. */
-let zone: string | undefined
-
-/**
- * Sets the service's time zone, which defaults to UTC as in a container. The threads of a campaign share the `TZ`
- * variable, but a thread's `Date` follows it only after that thread has assigned it.
- */
-function setTimeZone(timeZone: string): void {
-  if (zone === timeZone && process.env['TZ'] === timeZone) return
-  process.env['TZ'] = zone = timeZone
-}
-
-/** Takes over the time zone that the trials of another thread have set. */
-export function followTimeZone(): void {
-  if (process.env['TZ'] !== undefined) setTimeZone(process.env['TZ'])
+  })
 }

@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import { RunFiles, type WrittenFiles } from '../../../backend/processes/files/run-files.ts'
 import { Processes, type ProcessGroup } from '../../../backend/processes/process-group.ts'
-import { SERVER_WAITS } from '../../../base/runtime/server-waits.ts'
+import { PULSE } from '../../../base/runtime/pulse.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { masked } from '../../../base/secrets/secrets.ts'
 import type { Switches } from '../../../config/switches.ts'
@@ -164,7 +164,7 @@ class SetupCommands implements Client {
     const group = (this.group = start(onLine))
     const timer = setInterval(() => {
       const now = performance.now()
-      SERVER_WAITS.publish(undefined)
+      PULSE.publish(undefined)
       this.guarded(() => this.sessions.forEach(session => session.tick(now > this.activeAt + IDLE_MS)))
       if (now > began + LONGEST_MS) overdue = `has not ended after ${LONGEST_MS / 60_000} minutes`
       if (now > Math.max(this.kafkaAt, this.activeAt) + LONGEST_AFTER_KAFKA_MS) overdue = 'waits for Kafka'

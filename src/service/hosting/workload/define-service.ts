@@ -82,6 +82,7 @@ import { isPipelineChecker } from '../../../../workloads/user/scripts/pipeline-c
 import { clientsOf, hasOnlyOperations } from '../operations/definition.ts'
 import { ModuleClient } from '../operations/module-client.ts'
 import { withOperations } from '../operations/with-operations.ts'
+import { DEFAULT_TIME_ZONE } from '../../../simulator/api/node/time-zone.ts'
 import { feedIndexOf } from '../../../config/input.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
@@ -211,6 +212,7 @@ function workloadOf(
     allowed: definition.allowed,
     isAsync: true,
     isService: true,
+    timeZone: programs[0]?.definition.env?.['TZ'] ?? DEFAULT_TIME_ZONE,
     serviceDefinition: definition,
     userCode: { folder, hosts: hostLabelsOf(programs), firstId: FIRST_ID },
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),

@@ -4,6 +4,7 @@
  */
 import type { Checker } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
+import { inRegionOf } from '../../../../workloads/user/globals/trial-zone.ts'
 import {
   CALLS_OTHER_THREAD,
   REMOTE_CHECKERS,
@@ -26,9 +27,7 @@ import { isDate, isRegExp } from '../../../base/runtime/built-ins.ts'
 import { isArbitrary, type Shrinkable } from '../../../base/shrinkable.ts'
 import type { InputOperation } from '../../../config/input.ts'
 import type { History } from '../../../history/operation.ts'
-import { withFixedLocale } from '../../../simulator/api/node/locale.ts'
 import type { ServiceOptions } from '../../definition/definition.ts'
-import { followTimeZone } from '../node/thread.ts'
 import { DEFINED_SERVICES, serviceIn } from './define-service.ts'
 
 type Group = readonly InputOperation[]
@@ -70,7 +69,9 @@ export function shareService(workload: Workload): SharedService | string {
   return {
     portable: { folder: defined.folder, options, hasGenerator: generator !== undefined, checkers: ofCheckers },
     respond([name, ...given]) {
-      const response = latest.then(() => Reflect.apply(closures[name], undefined, given) as unknown)
+      const response = latest.then(() =>
+        inRegionOf(workload, async () => Reflect.apply(closures[name], undefined, given)),
+      )
       latest = response.catch(() => {})
       return response
     },
@@ -105,7 +106,7 @@ function closuresOf({ generated }: Workload, checkers: readonly WorkloadChecker[
   const checkerAt = (index: number): HistoryChecker => checkers[index] as HistoryChecker
   return {
     generate: generated?.generate as NonNullable<typeof generated>['generate'],
-    added: (client: string, id: number, seed: number) => asInTrial(async () => generated!.added(client, id, seed)),
+    added: (client: string, id: number, seed: number) => generated!.added(client, id, seed),
     /** @param path the index of the candidate at each step of shrinking */
     candidate: (group: Group, path: readonly number[]): Group | undefined =>
       path.reduce<Shrinkable<Group> | undefined>(candidateAt, generated!.regenerate(group))?.value,
@@ -113,18 +114,12 @@ function closuresOf({ generated }: Workload, checkers: readonly WorkloadChecker[
       limited(() => Boolean(checkerAt(index).concerns!(invocation))),
     wrongResults: (index: number, operations: History) => limited(() => wrongResultsFor(checkerAt(index), operations)),
     check: (index: number, operations: History, subject: string) =>
-      asInTrial(() => outcomeOfChecker(checkerAt(index), operations, subject)),
+      outcomeOfChecker(checkerAt(index), operations, subject),
     recheck: (index: number, operations: History) => limited(() => findingsOnRecheck(checkerAt(index), operations)),
   }
 }
 
-/** Gives a closure the locale and the time zone that it has in a replay. */
-function asInTrial<T>(run: () => Promise<T>): Promise<T> {
-  followTimeZone()
-  return withFixedLocale(run)
-}
-
-const limited = <T>(run: () => T): Promise<T> => asInTrial(() => withinCheckTime(async () => run()))
+const limited = <T>(run: () => T): Promise<T> => withinCheckTime(async () => run())
 
 function candidateAt(parent: Shrinkable<Group> | undefined, index: number): Shrinkable<Group> | undefined {
   let left = index

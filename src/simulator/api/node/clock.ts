@@ -4,6 +4,7 @@ import { type Micros, type Millis, US_PER_MS, US_PER_SECOND, usToMs } from '../.
 import type { Env } from '../env.ts'
 import { callable, instancesOf } from './callable.ts'
 import { ownDatesOf } from './own-dates.ts'
+import { withoutZone } from './time-zone.ts'
 import { invalidType, validateFunction, validateNumber } from './validate.ts'
 
 const NS_PER_US = 1_000
@@ -72,7 +73,7 @@ export function clocksOf(env: Pick<Env, 'now' | 'wallClock'>) {
 function dateOf(clock: ProcessClock): DateConstructor {
   const RealDate = Date
   function VirtualDate(...given: readonly unknown[]): string | Date {
-    const values = given.length === 0 ? [clock.wallClock()] : given
+    const values = given.length === 0 ? [clock.wallClock()] : withoutZone(given)
     if (new.target === undefined) return new RealDate(clock.wallClock()).toString()
     return Reflect.construct(RealDate, values, new.target) as Date
   }

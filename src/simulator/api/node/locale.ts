@@ -1,9 +1,11 @@
 /**
  * Keeps the machine's locale out of trials. Node reads its default locale once, at its start, and cannot change it. So
  * the functions that use the default are replaced, and get the trial's locale as an argument. Outside of trials they
- * pass on what they are given.
+ * pass on what they are given. The replacements for the time zone come and go with them.
  */
+import { onThreadReturn } from '../../../base/runtime/borrowed-thread.ts'
 import { temporalIn } from './temporal.ts'
+import { withZoneOption, zoneReplacements } from './time-zone.ts'
 
 /** The locale of Node in a container without `LANG`. */
 export const DEFAULT_LOCALE = 'en-US'
@@ -25,9 +27,9 @@ export async function withFixedLocale<T>(runTrial: () => Promise<T>): Promise<T>
   }
 }
 
-/** `ofProcess` returns the locale of the simulated process whose code is running, if there is one. This lasts. */
+/** `ofProcess` returns the locale of the simulated process whose code is running, if there is one. */
 export function followProcessLocales(ofProcess: () => string | undefined): void {
-  replaceLocaleFunctions(globalThis)
+  onThreadReturn(replaceLocaleFunctions(globalThis))
   localeOfProcess = ofProcess
 }
 
@@ -42,12 +44,12 @@ export function isSupportedLocale(locales: Intl.LocalesArgument): boolean {
 }
 
 /** For a function whose argument with this index is its locale. */
-function localeHandler(index: number): ProxyHandler<Function> {
+function localeHandler(index: number, withMore = (given: unknown[]) => given): ProxyHandler<Function> {
   const withLocale = (given: unknown[]): unknown[] => {
     const locale = currentLocale()
     const own = given[index] as Intl.LocalesArgument
     if (locale !== undefined && (own === undefined || !isSupportedLocale(own))) given[index] = locale
-    return given
+    return withMore(given)
   }
   return {
     apply: (original, self, given) => Reflect.apply(original, self, withLocale(given)),
@@ -98,14 +100,19 @@ function replaceIn(realm: typeof globalThis): () => void {
   const replace = (holder: object, name: string, handler = localeHandler(0)): void =>
     set(holder, name, new Proxy(Reflect.get(holder, name) as Function, handler))
   const ofTemporal = classesIn(temporalIn(realm)).map(([, one]) => one)
-  for (const { prototype } of [realm.Number, realm.BigInt, realm.Date, realm.String, ...ofTemporal])
-    for (const name of Object.getOwnPropertyNames(prototype)) if (name.startsWith('toLocale')) replace(prototype, name)
+  const ofDates = localeHandler(0, withZoneOption)
+  for (const replacement of zoneReplacements(realm.Date, temporalIn(realm)?.Now)) replace(...replacement)
+  for (const one of [realm.Number, realm.BigInt, realm.Date, realm.String, ...ofTemporal]) {
+    const hasZone = one === realm.Date || one.name === 'Instant'
+    for (const name of Object.getOwnPropertyNames(one.prototype))
+      if (name.startsWith('toLocale')) replace(one.prototype, name, hasZone ? ofDates : undefined)
+  }
   replace(realm.String.prototype, 'localeCompare', localeHandler(1))
   for (const name of ['toString', 'toTimeString']) replace(realm.Date.prototype, name, DATE_TEXT_HANDLER)
   for (const [name, { supportedLocalesOf, prototype }] of classesIn(realm.Intl)) {
     if (supportedLocalesOf === undefined) continue
-    replace(realm.Intl, name)
+    replace(realm.Intl, name, name === 'DateTimeFormat' ? ofDates : undefined)
     set(prototype, 'constructor', Reflect.get(realm.Intl, name))
   }
-  return () => restores.forEach(restore => restore())
+  return () => restores.reverse().forEach(restore => restore())
 }

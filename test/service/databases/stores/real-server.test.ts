@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it, vi } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
-import { SERVER_WAITS } from '../../../../src/base/runtime/server-waits.ts'
+import { PULSE } from '../../../../src/base/runtime/pulse.ts'
 import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
 import { RealServer } from '../../../../src/service/databases/stores/real-server.ts'
 import { LONG } from '../../../long.ts'
@@ -54,9 +54,9 @@ it.each([
   const { server, ask } = echo(4_000)
   const pid = ask('pid')
   const onWait = vi.fn()
-  SERVER_WAITS.subscribe(onWait)
+  PULSE.subscribe(onWait)
   expect(() => ask(line)).toThrow(expect.objectContaining({ code: 'internal', hint: expect.stringMatching(hint) }))
-  SERVER_WAITS.unsubscribe(onWait)
+  PULSE.unsubscribe(onWait)
   if (line === 'hang') expect(onWait.mock.calls.length).toBeGreaterThan(4)
   expect(await isRunning(pid)).toBe(false)
   server.remove()

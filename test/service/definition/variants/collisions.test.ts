@@ -71,7 +71,7 @@ it.each([
   ['deletes-last', 'valid', 'invalid'],
 ])('with the mistake "%s", second changes are %s, and all pairs are %s', LONG, async (mistake, ...verdicts) => {
   const given = prices(mistake)
-  expect([await collisionsOf(given, true, {}), await collisionsOf(given, false, {})]).toEqual([[UPSERTS], [COLLISIONS]])
+  expect([await collisionsOf(given, true), await collisionsOf(given, false)]).toEqual([[UPSERTS], [COLLISIONS]])
   for (const [at, variant] of [UPSERTS, COLLISIONS].entries()) {
     const workload = inVariant(given, variant)
     expect(await whyDropped(given, variant)).toBeUndefined()

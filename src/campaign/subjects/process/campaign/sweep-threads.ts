@@ -2,7 +2,7 @@
  * Manages the worker threads of a sweep of real processes. One thread makes reference runs (a run's input without
  * faults), and each of the others runs shares (subsets of the experiments). A thread starts with its first request.
  */
-import { SHARE_ENV, Worker } from 'node:worker_threads'
+import { Worker } from 'node:worker_threads'
 import { IS_COMPILED, programFile } from '../../../../base/package-folder.ts'
 import type { ReferenceRequest, ReferenceThread } from '../../../../trial/process/parallel-reference.ts'
 import type { ReferenceRun } from '../../../../trial/process/run-reference.ts'
@@ -62,7 +62,7 @@ export class SweepThreads {
   }
 
   private startWorker(workerData: SweepWorkerData) {
-    const worker = new Worker(SCRIPT, { env: SHARE_ENV, workerData }).on('error', () => {})
+    const worker = new Worker(SCRIPT, { workerData }).on('error', () => {})
     this.workers.push(worker)
     return { worker, exited: new Promise<undefined>(resolve => worker.once('exit', () => resolve(undefined))) }
   }

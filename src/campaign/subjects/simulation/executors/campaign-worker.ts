@@ -1,8 +1,9 @@
 /** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
 import '../../../../register.ts'
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
+import { setVariables } from '../../../../base/runtime/set-variables.ts'
 import { reload } from '../../../../base/runtime/reload.ts'
-import { SERVER_WAITS } from '../../../../base/runtime/server-waits.ts'
+import { PULSE } from '../../../../base/runtime/pulse.ts'
 import type { Plan } from '../../../../plan/plan.ts'
 import type { WorkerOptions } from '../options.ts'
 import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
@@ -26,6 +27,8 @@ export type ToWorker =
   /** Shared, since a busy thread reads no messages: `interrupted` becomes 1, `progress` rises with virtual time. */
   | {
       readonly options: WorkerOptions
+      /** A thread has a copy of the variables, which may have changed since its last campaign. */
+      readonly variables: NodeJS.ProcessEnv
       readonly interrupted: Int32Array
       readonly progress: Int32Array
       readonly own?: OwnService | undefined
@@ -95,12 +98,12 @@ async function handle(message: ToWorker): Promise<void> {
   }
   if ('job' in message) return send({ result: await run!(message.job) })
   onProgress = () => void Atomics.add(message.progress, 0, 1)
+  setVariables(message.variables)
   line?.port.close()
   line = message.own?.line
   run = await createTrialRunner(message.options, message.own ? [await workloadOf(message.own)] : [], {
     ...host,
     isInterrupted: () => Atomics.load(message.interrupted, 0) === 1,
-    onProgress,
   })
   send('ready')
 }
@@ -108,5 +111,5 @@ async function handle(message: ToWorker): Promise<void> {
 if (getEnvironmentData(WATCHED_THREADS) === true) reportFileUses()
 allowSamples()
 process.on('exit', tellExit)
-SERVER_WAITS.subscribe(() => onProgress())
+PULSE.subscribe(() => onProgress())
 parentPort?.on('message', (message: ToWorker) => void handle(message))

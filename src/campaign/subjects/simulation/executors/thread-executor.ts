@@ -143,7 +143,7 @@ class WorkerLoop {
       service: service.portable,
       line: serveCalls((call: ClosureCall) => progress.waitsFor(service.respond(call))),
     }
-    const message: ToWorker = { options, interrupted, progress: progress.steps, own }
+    const message: ToWorker = { options, variables: { ...process.env }, interrupted, progress: progress.steps, own }
     this.worker.postMessage(message, own && [own.line.port])
   }
 

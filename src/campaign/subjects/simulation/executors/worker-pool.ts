@@ -3,7 +3,7 @@
  * each has a thread from its first use until it is discarded.
  */
 import { once } from 'node:events'
-import { SHARE_ENV, Worker } from 'node:worker_threads'
+import { Worker } from 'node:worker_threads'
 import { programFile } from '../../../../base/package-folder.ts'
 import type { Plan } from '../../../../plan/plan.ts'
 import type { ProbeResult } from '../../cluster-config/run-probe.ts'
@@ -23,8 +23,7 @@ export class WorkerPool {
   }
 
   private start(place: number): Worker {
-    // With a copy of the environment, a thread could not change its time zone, as trials of services do.
-    const worker = new Worker(SCRIPT, { env: SHARE_ENV, resourceLimits })
+    const worker = new Worker(SCRIPT, { resourceLimits })
     // A thread that dies between two campaigns has nobody to tell, and is replaced.
     const forget = (): void => void (this.places[place] === worker && (this.places[place] = undefined))
     return worker.on('error', forget).on('exit', forget)

@@ -4,6 +4,7 @@
  */
 import type { Incarnation } from '../incarnation.ts'
 import { GlobalBindings, GlobalNames, type Scope } from '../modules/global-bindings.ts'
+import { changeUntilReturn } from '../../../../base/runtime/borrowed-thread.ts'
 import { runningProcess } from '../thread.ts'
 import { DynamicCode, type Import } from './dynamic-code.ts'
 
@@ -96,7 +97,7 @@ export function scopeOf(
 /** Mirrors a global of the service on the real global object, which non-strict code may reach through `this`. */
 function showGlobally(name: string): void {
   if (name in globalThis) return
-  Object.defineProperty(globalThis, name, {
+  const mirror = {
     configurable: true,
     enumerable: false,
     get: () => runningProcess()?.scope?.[name],
@@ -104,7 +105,8 @@ function showGlobally(name: string): void {
       const scope = runningProcess()?.scope
       if (scope !== undefined) scope[name] = value
     },
-  })
+  }
+  changeUntilReturn(globalThis, name, () => Object.defineProperty(globalThis, name, mirror))
 }
 
 /**

@@ -1,0 +1,50 @@
+/**
+ * Gives a test its thread back as it was. Trials change globals and prototypes of Node. A thread of the harness keeps
+ * these changes, because each further one would cost it compiled code.
+ */
+
+interface Loan {
+  users: number
+  readonly undos: (() => void)[]
+}
+
+/** All copies of this package in a thread share it: a config may import another one than the test. */
+const LOAN = Symbol.for('kafka-trial.loan')
+
+const currentLoan = (): Loan | undefined => Reflect.get(globalThis, LOAN) as Loan | undefined
+
+/** True if other code than the harness may run in this thread. */
+export const isThreadBorrowed = (): boolean => currentLoan() !== undefined
+
+/** Calls may overlap: the changes are undone when the last has ended. */
+export async function inBorrowedThread<T>(run: () => Promise<T>): Promise<T> {
+  const loan = currentLoan() ?? { users: 0, undos: [] }
+  Reflect.defineProperty(globalThis, LOAN, { value: loan, configurable: true })
+  loan.users++
+  try {
+    return await run()
+  } finally {
+    if (--loan.users === 0) {
+      Reflect.deleteProperty(globalThis, LOAN)
+      for (const undo of loan.undos.reverse()) undo()
+    }
+  }
+}
+
+export const onThreadReturn = (undo: () => void): void => void currentLoan()?.undos.push(undo)
+
+/** Makes a change of one property, and undoes it when the thread is given back. A later change by the test stays. */
+export function changeUntilReturn(holder: object, name: PropertyKey, change: () => unknown): void {
+  const before = Reflect.getOwnPropertyDescriptor(holder, name)
+  change()
+  const own = Reflect.getOwnPropertyDescriptor(holder, name)
+  onThreadReturn(() => {
+    const found = Reflect.getOwnPropertyDescriptor(holder, name)
+    if (found?.value !== own?.value || found?.get !== own?.get) return
+    if (before === undefined) Reflect.deleteProperty(holder, name)
+    else Reflect.defineProperty(holder, name, before)
+  })
+}
+
+export const setUntilReturn = (holder: object, name: PropertyKey, value: unknown): void =>
+  changeUntilReturn(holder, name, () => Reflect.set(holder, name, value))
