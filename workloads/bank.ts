@@ -13,7 +13,7 @@ import { Consumer } from '../src/kafka/client/consumer.ts'
 import { DEFAULT_CONSUMER_CONFIG } from '../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import { runAdmin, waitUntil } from './clients/client-script.ts'
-import type { ClientContext, ClientRecorder, Workload } from './contract.ts'
+import type { ClientContext, ClientRecorder } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName, plainPayload } from './clients/records.ts'
 import { RecordedPolls } from './clients/recorded-polls.ts'
@@ -36,6 +36,7 @@ import {
   topicSpec,
   transactionalApp,
 } from './draft-parts.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const TOPIC = 'accounts'
 const ACCOUNTS = ['ann', 'bob', 'cid', 'dee', 'eve']
@@ -174,7 +175,8 @@ function* runReader(context: ClientContext): Task<void> {
   consumer.close()
 }
 
-export const bank: Workload = {
+export const bank: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'bank',
   property: 'transfers never change the total of all accounts',
   describes: 'transfers between accounts on several partitions, each in a transaction: the total never changes',

@@ -21,7 +21,6 @@ import type {
   WorkloadShape,
 } from '../src/config/workload.ts'
 import { runClient } from './clients/client-script.ts'
-import type { Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName, plainPayload } from './clients/records.ts'
 import { runTransactions } from './clients/transact.ts'
@@ -36,6 +35,7 @@ import {
   transactionalApp,
   trueIn,
 } from './draft-parts.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const TOPIC = 'table'
 const PRODUCERS = ['client-1', 'client-2']
@@ -279,7 +279,8 @@ function draw(shape: WorkloadShape, isTransacted: boolean): Arbitrary<WorkloadDr
     })
 }
 
-export const compactedTable: Workload = {
+export const compactedTable: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'compacted-table',
   property: 'compaction keeps the latest value of each key',
   describes: 'a table in a compacted topic: clients write and delete keys, one reader keeps up and another starts late',

@@ -3,34 +3,16 @@
  * that runs on every client machine, a final drain that reads all records back, the checkers that check the history,
  * and the anomalies that the workload allows beyond those allowed by the configuration.
  */
-import type { UpdatesCandidate } from '../src/config/variants.ts'
-import type { Arbitrary } from 'fast-check'
-import type { CheckContext, CheckResult, Finding } from '../checkers/contract.ts'
-import type { GuaranteeId } from '../checkers/guarantees.ts'
-import type { Subjects } from '../checkers/known-issues/subjects.ts'
+import type { CheckResult } from '../checkers/contract.ts'
 import type { Future, Task } from '../src/base/task.ts'
 import type { Micros } from '../src/base/time.ts'
 import type { MetadataMode } from '../src/config/cluster.ts'
-import type { ConditionName, Conditions, ServiceFacts } from '../src/config/conditions.ts'
-import type { InModes } from '../src/config/metadata-modes.ts'
-import type {
-  InputMove,
-  ClientSpec,
-  PlanOperation,
-  TopicSpec,
-  WorkloadDraft,
-  WorkloadShape,
-} from '../src/config/workload.ts'
-import type { GivenSettings } from '../src/config/given-settings.ts'
-import type { Switches } from '../src/config/switches.ts'
+import type { ConditionName, Conditions } from '../src/config/conditions.ts'
+import type { InputMove, ClientSpec, PlanOperation, TopicSpec } from '../src/config/workload.ts'
 import type { Env } from '../src/simulator/api/env.ts'
-import type { History, Json, Operation } from '../src/history/operation.ts'
-import type { WorkloadDefinition } from './user/define-workload.ts'
-import type { GeneratedOperations } from './user/remote.ts'
+import type { History, Json } from '../src/history/operation.ts'
 import type { Outside, ReadonlyOutside } from './outside.ts'
-import type { SurveyedPoints } from '../src/config/injection-point.ts'
-import type { WorkloadInput } from '../src/config/input.ts'
-import type { ServerConfig } from '../src/config/cluster.ts'
+import type { BuiltInWorkload, LibraryWorkload, UserWorkload } from './kinds.ts'
 
 /**
  * An invoked operation without a completion yet, as `context.record` returns it. Complete it exactly once. If its
@@ -130,9 +112,9 @@ export interface ClientContext {
   readonly recorder: ClientRecorder
   /** Completes when the fault phase is over and all faults are healed: stop, flush, finish. */
   readonly stop: Future<void>
-  /** Only for workloads with `isAsync`. */
+  /** Only for `async` clients. */
   readonly edge: Edge
-  /** Only for workloads with `isAsync`: the current ends of all logs. */
+  /** Only for `async` clients: the current ends of all logs. */
   logEnds(): Iterable<LogEnd>
   /** Time that the clients have to finish after `stop`. */
   readonly settleUs: Micros
@@ -256,131 +238,7 @@ export interface UserCode {
 /** What the real process behind a machine has done, as `receive` will get it. */
 export type RecordedEvents = (host: string) => readonly unknown[]
 
-/**
- * Other inputs for a service, derived from its samples and seeds. Each has a workload with its own baseline. Only a
- * simulated service has the optional methods, since they need its baselines.
- */
-export interface InputVariants {
-  /** Without the ones that the definition switches off. @param survey of the input as the definition gives it */
-  names?(survey: SurveyedPoints): readonly string[]
-  /** The updates that the baseline suggests, which must have run. They are not among `names`. */
-  updates?(): readonly UpdatesCandidate[]
-  /** The variants with pairs of records for one row that the baseline suggests. They are not among `names` either. */
-  collisions?(): readonly string[]
-  /** Always the same object for a name. Undefined: the definition has no such variant. */
-  workload(name: string | undefined): Workload | undefined
-  /**
-   * How the service rejects this input without faults, if it does.
-   * @param isBrief decide from a few steps, without the baseline that trials with this input need
-   */
-  whyDropped?(name: string, runsOf: (workload: Workload) => ControlRuns, isBrief: boolean): Promise<string | undefined>
-  /**
-   * Tells whether a later record of this input can hide the loss of an earlier one. Both baselines must have run.
-   * @param single an input in which no two records share an entity
-   */
-  hidesLosses?(name: string | undefined, single: string | undefined): boolean
-}
-
 export type ExpiryContext = Pick<DrainContext, 'env' | 'outside' | 'bootstrapServers' | 'topics'>
 
 /** What runs in a trial, and how it is checked. Users make one with `defineService` or `defineWorkload`. */
-export interface Workload extends InModes {
-  readonly name: string
-  readonly describes: string
-  /** What a built-in workload checks, in a few words for the summary of a campaign. */
-  readonly property?: string
-  /** Settings of a user's definition, which every plan keeps. */
-  readonly given?: GivenSettings
-  draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
-  /** Absent for workloads that ship with Kafka Trial. */
-  readonly input?: WorkloadInput
-  /** Only of a simulated service, after its baseline: the records of each entity whose steps overwrite each other. */
-  overwritingSteps?(operations: readonly PlanOperation[]): readonly (readonly PlanOperation[])[]
-  client(context: ClientContext): Task<void>
-  drain(context: DrainContext): Task<DrainResult>
-  /** Names of the checkers that check the history. */
-  readonly checkers: readonly string[]
-  /** The part of the history that `kafka-log` checks. Absent: all of it. */
-  kafkaHistory?(history: Iterable<Operation>, outside: ReadonlyOutside): History
-  /** A model needs the ends of processes and the hosts of faults. Other histories lack them, to keep their digests. */
-  readonly recordsClientEnds?: boolean
-  /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
-  readonly allowed?: readonly string[]
-  /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */
-  readonly requires?: readonly GuaranteeId[]
-  /** Only of a user's workload: an unclean leader election could break a guarantee that its definition requires. */
-  readonly needsCleanElections?: boolean
-  /**
-   * Only with `isAsync`. Runs the user's check on a drained trial, before any control run resets a database, and leaves
-   * its outcome in `outside` for `check`.
-   */
-  runUserCheck?(history: History, outside: Outside): Promise<void>
-  /** The workload's own check beside the checkers, run once after the trial. */
-  check?(history: History, context: CheckContext & Pick<RunToCheck, 'facts'>, outside: ReadonlyOutside): CheckResult
-  /** Only with `isAsync`. Makes the control runs that decide how each trial begins. It is called before `prepare`. */
-  beforeTrial?(runs: ControlRuns): Promise<void>
-  /**
-   * Only with `isAsync`. Called before `check` if the trial has faults or tests a service; leaves what it finds in
-   * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.
-   */
-  compare?(trial: FinishedRun, runs: ControlRuns, stateCheck?: StateCheck): Promise<void>
-  /** Only of a simulated service. Makes two reference runs for the report of a trial, which differ in all that may. */
-  repeatSerially?(trial: FinishedRun, runs: ControlRuns): Promise<void>
-  /** Only of a user's workload or simulated service. They depend on the workload alone. */
-  injectionPoints?(runs: ControlRuns): Promise<SurveyedPoints>
-  /** Only of a service. */
-  readonly facts?: ServiceFacts
-  /** Only of a service. It runs while all instances are down, and deletes the input that expires meanwhile. */
-  readonly expireInput?: (context: ExpiryContext, downMs: number, server: ServerConfig) => Task<void>
-  /** Only of a simulated service. */
-  readonly variants?: InputVariants
-  /** The input variant of this workload's plans. Absent: the input as the definition gives it. */
-  readonly variant?: string
-  /** As in the definition of a service. */
-  readonly outageMs?: number | undefined
-  /** The partitions and groups behind a finding about the workload's data, where the finding does not name them. */
-  subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
-  /**
-   * Called before each trial; loads once what all trials of this process need, such as a database.
-   * @param migratedAtMs the time that its migrations see, if the trial has real processes
-   * @param recorded if it is their replay
-   */
-  prepare?(migratedAtMs?: number, recorded?: RecordedEvents): Promise<void>
-  /** Present if `prepare` runs a user's commands. Where they cannot be isolated, they must be allowed first. */
-  readonly setup?: { readonly output: readonly string[]; allow(switches: Switches): void }
-  /** Sentences on what has changed outside the user's code since the plan with these operations was made. */
-  differences?(operations: readonly PlanOperation[]): readonly string[]
-  /** Called after each trial, also after one that has thrown an error. */
-  ended?(): void
-  /**
-   * Called when a client with `async` code has ended by itself. Returns whether its supervisor starts it again; absent:
-   * it is started again a few times.
-   */
-  restartsAfter?(end: EndOfClient): boolean
-  /** Host of a client that serves the others: it is never busy, and starts again whenever it has ended by itself. */
-  readonly database?: string
-  /** Further hosts like `database`. */
-  readonly stores?: readonly string[]
-  /** The clients run `async` code through the edge. */
-  readonly isAsync?: boolean
-  /** Made by `defineService`: its plans have a typical cluster, unless the options ask for more. */
-  readonly isService?: boolean
-  /** Only of a service: the value of `TZ` for the functions of its definition. */
-  readonly timeZone?: string
-  /** Only of a service: its entry performs generated operations. */
-  readonly hasGenerator?: boolean
-  /** With `hasGenerator`: what worker threads may ask of that generator. */
-  readonly generated?: GeneratedOperations
-  /** Only of `trial client`: its real clients never seek, so a broken rule for clients is a failure. */
-  readonly testsLibrary?: boolean
-  /** Absent for workloads that ship with Kafka Trial. */
-  readonly userCode?: UserCode
-  /** What the user gave to `defineWorkload`; absent for workloads that ship with Kafka Trial. */
-  readonly definition?: WorkloadDefinition
-  /** What the user gave to `defineService`. */
-  readonly serviceDefinition?: object
-  /** Only of a service with a `command`: its instances are real processes, and it runs in rounds instead of plans. */
-  readonly command?: object
-  /** Only with `command`: takes what came from outside for this machine, live and in a replay. */
-  receive?(host: string, event: unknown, outside: Outside): void
-}
+export type Workload = BuiltInWorkload | UserWorkload | LibraryWorkload

@@ -16,7 +16,6 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { ClientSpec, OperationDraft, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import { runClient } from './clients/client-script.ts'
-import type { Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName, plainPayload } from './clients/records.ts'
 import {
@@ -29,6 +28,7 @@ import {
   scaledMs,
   topicSpec,
 } from './draft-parts.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const TOPIC = 'payments'
 /** How long a batch is retried, and how long after that a duplicate may still arrive, before `scaledMs` adapts both. */
@@ -125,7 +125,8 @@ function drawBurst(
     })
 }
 
-export const idempotent: Workload = {
+export const idempotent: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'idempotent',
   property: 'retries neither duplicate nor reorder records',
   describes:

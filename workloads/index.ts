@@ -18,9 +18,10 @@ import { served } from './served.ts'
 import { shareQueue } from './share-queue.ts'
 import { transactions } from './transactions.ts'
 import { userActions } from './user-actions.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 /** A plain `trial run` runs these in turn. */
-export const WORKLOADS: readonly Workload[] = [
+export const WORKLOADS: readonly BuiltInWorkload[] = [
   produceConsume,
   userActions,
   transactions,
@@ -36,19 +37,21 @@ export const WORKLOADS: readonly Workload[] = [
 ]
 
 /** These run only when they are named. */
-export const OPTIONAL_WORKLOADS: readonly Workload[] = [registerLogReads, registerLocalReads]
+export const OPTIONAL_WORKLOADS: readonly BuiltInWorkload[] = [registerLogReads, registerLocalReads]
 
 /** All workloads that a user can name. */
-export const BUILT_IN_WORKLOADS: readonly Workload[] = [...WORKLOADS, ...OPTIONAL_WORKLOADS]
+export const BUILT_IN_WORKLOADS: readonly BuiltInWorkload[] = [...WORKLOADS, ...OPTIONAL_WORKLOADS]
 
 /** These generate no plans, so only their stored runs can be repeated. */
-export const REPLAYED_WORKLOADS: readonly Workload[] = [served, probe]
+export const REPLAYED_WORKLOADS: readonly BuiltInWorkload[] = [served, probe]
 
-export function findWorkload(name: string): Workload | undefined {
+export function findWorkload(name: string): BuiltInWorkload | undefined {
   return BUILT_IN_WORKLOADS.find(workload => workload.name === name)
 }
 
 /** Does the workload belong to this package? */
 export function isShipped(workload: Workload): boolean {
-  return REPLAYED_WORKLOADS.includes(workload) || BUILT_IN_WORKLOADS.includes(workload)
+  return (
+    workload.kind === 'built-in' && (REPLAYED_WORKLOADS.includes(workload) || BUILT_IN_WORKLOADS.includes(workload))
+  )
 }

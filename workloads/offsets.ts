@@ -18,7 +18,7 @@ import {
 } from '../src/config/workload.ts'
 import { runAdmin, waitUntil } from './clients/client-script.ts'
 import { commitInTransactions, offsetKey } from './clients/commit-in-transactions.ts'
-import type { ClientContext, Workload } from './contract.ts'
+import type { ClientContext } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName } from './clients/records.ts'
 import {
@@ -31,6 +31,7 @@ import {
   transactionalApp,
 } from './draft-parts.ts'
 import { finish } from './clients/finish-operation.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const TOPIC = 'orders'
 const GROUPS = ['analytics', 'billing']
@@ -158,7 +159,8 @@ function* run(context: ClientContext): Task<void> {
   }
 }
 
-export const offsets: Workload = {
+export const offsets: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'offsets',
   property: 'committed offsets are linearizable',
   describes:

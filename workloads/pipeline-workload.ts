@@ -2,12 +2,12 @@
  * Workloads around a consume-transform-produce application. They differ in where its instances write outputs and
  * positions, and so in the delivery semantics that the checkers expect.
  */
-import type { Workload } from './contract.ts'
 import { CopySink } from './pipeline/copy-sink.ts'
 import { databaseSink, type Ordering, OUTBOX, outputsOf } from './pipeline/database-sink.ts'
 import { DELIVERED, deliverySink } from './pipeline/delivery-sink.ts'
 import { idempotentCopySink } from './pipeline/idempotent-copy-sink.ts'
 import { definePipeline, type Semantics } from './pipeline/define-pipeline.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const OUTPUT = 'invoices'
 
@@ -49,7 +49,7 @@ export const copyIdempotent = definePipeline({
   outputsAtLast: (_, read) => read,
 })
 
-function outbox(name: string, ordering: Ordering, semantics: Semantics, describes: string): Workload {
+function outbox(name: string, ordering: Ordering, semantics: Semantics, describes: string): BuiltInWorkload {
   return definePipeline({
     name,
     describes,
@@ -68,7 +68,7 @@ function outbox(name: string, ordering: Ordering, semantics: Semantics, describe
   })
 }
 
-export const outboxWorkloads: readonly Workload[] = [
+export const outboxWorkloads: readonly BuiltInWorkload[] = [
   outbox(
     'outbox',
     'in-database',

@@ -14,7 +14,6 @@ import type {
   WorkloadShape,
 } from '../src/config/workload.ts'
 import { runClient } from './clients/client-script.ts'
-import type { Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { metadataOperations } from './clients/metadata-operations.ts'
 import { partitionOperations } from './clients/partition-operations.ts'
@@ -28,6 +27,7 @@ import {
   topicSpec,
   trueIn,
 } from './draft-parts.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 function drawTopics(shape: WorkloadShape): Arbitrary<readonly TopicSpec[]> {
   return fc
@@ -253,7 +253,8 @@ function timestampWithin(at: number): number {
   return EPOCH_MS + (Math.floor(at / 7) % spreadMs)
 }
 
-export const produceConsume: Workload = {
+export const produceConsume: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'produce-consume',
   property: 'acknowledged records are kept, and read in order',
   describes:

@@ -10,7 +10,6 @@ import { runClient } from './clients/client-script.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainPayload, valueOf } from './clients/records.ts'
 import { commandPayload, type RegisterReads, runRegisterClient } from './clients/register-client.ts'
-import type { Workload } from './contract.ts'
 import {
   BATCH_SIZE,
   clientHost,
@@ -21,6 +20,7 @@ import {
   topicSpec,
   trueIn,
 } from './draft-parts.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const TOPIC = 'register'
 
@@ -70,7 +70,8 @@ function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
   })
 }
 
-const register = (name: string, reads: RegisterReads, describes: string): Workload => ({
+const register = (name: string, reads: RegisterReads, describes: string): BuiltInWorkload => ({
+  kind: 'built-in',
   name,
   describes,
   property: 'a compare-and-set register is linearizable',

@@ -4,11 +4,12 @@
  */
 import { InvariantError } from '../src/base/assert.ts'
 import { recordName } from '../src/history/record-name.ts'
-import type { Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { endTransactions, openTransactions } from './clients/end-transactions.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
-export const served: Workload = {
+export const served: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'served',
   describes: 'a cluster for clients outside the simulation',
   draw() {

@@ -25,7 +25,7 @@ import {
 import type { Env } from '../src/simulator/api/env.ts'
 import type { Json } from '../src/history/operation.ts'
 import { runClient } from './clients/client-script.ts'
-import type { ClientContext, ClientRecorder, DrainContext, DrainResult, Workload } from './contract.ts'
+import type { ClientContext, ClientRecorder, DrainContext, DrainResult } from './contract.ts'
 import { drainTopics, withoutDeleted } from './clients/drain.ts'
 import { BEGUN_PARTITIONS, growQueue } from './clients/grow-queue.ts'
 import { plainName, plainPayload, valueOf } from './clients/records.ts'
@@ -44,6 +44,7 @@ import {
   topicSpec,
 } from './draft-parts.ts'
 import { OutsideKey } from './outside.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const TOPIC = 'jobs'
 const GROUP = 'workers'
@@ -344,7 +345,8 @@ function runAnyClient(context: ClientContext): Task<void> {
   return growsQueue ? growQueue(context, GROUP) : runClient(context, plainPayload)
 }
 
-export const shareQueue: Workload = {
+export const shareQueue: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'share-queue',
   property: 'each job is delivered, to one worker at a time',
   only: 'kraft',

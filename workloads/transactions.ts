@@ -13,7 +13,6 @@ import type {
   WorkloadShape,
 } from '../src/config/workload.ts'
 import { runClient } from './clients/client-script.ts'
-import type { Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName, plainPayload } from './clients/records.ts'
 import { runTransactions } from './clients/transact.ts'
@@ -30,6 +29,7 @@ import {
   transactionalApp,
   trueIn,
 } from './draft-parts.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const NAMES = ['orders', 'payments']
 /**
@@ -242,7 +242,8 @@ function inBursts(drafts: readonly Following[]): OperationDraft[] {
     })
 }
 
-export const transactions: Workload = {
+export const transactions: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'transactions',
   property: 'transactions are atomic, and aborted writes stay hidden',
   describes:

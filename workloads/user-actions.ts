@@ -7,10 +7,10 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { OperationDraft, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import { runClient } from './clients/client-script.ts'
-import type { Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { type PayloadOf, valueOf } from './clients/records.ts'
 import { consumerSpec, inTimeOrder, operationCount, producerSpec, readTopic } from './draft-parts.ts'
+import type { BuiltInWorkload } from './kinds.ts'
 
 const TOPIC = 'user_actions'
 const PARTITIONS = 3
@@ -77,7 +77,8 @@ function topicWith(shape: WorkloadShape, retention: Readonly<Record<string, stri
   }
 }
 
-export const userActions: Workload = {
+export const userActions: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'user-actions',
   property: 'readers see the same records, in the same order',
   describes:

@@ -34,6 +34,7 @@ import { withUnknownReports } from './unknown-reports.ts'
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
 import { turnsFor } from '../plan/sweep/sweep-turns.ts'
+import { isService } from '../config/workload-kind.ts'
 
 export interface TrialListener {
   /** True if it also prints the seeds of trials without findings. */
@@ -349,8 +350,7 @@ export class CampaignRecord {
       printError(thrown)
       return { failure: this.brief(failed, workloadName), write: () => undefined, runFurther: undefined }
     })
-    const earlier =
-      workload.isService === true && error === undefined ? this.sameMistake(failure, failed, reason) : undefined
+    const earlier = isService(workload) && error === undefined ? this.sameMistake(failure, failed, reason) : undefined
     if (earlier !== undefined) return { ...failure, report: null, reason: earlier, isRepeated: true }
     this.tell(failure)
     const isWritten = this.output.attempt(write)

@@ -27,6 +27,8 @@ import { trialsOfShard } from './subjects/simulation/search/blocks.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { CommandRun } from './subjects/process/campaign/run-command.ts'
+import { hasCommand, isService } from '../config/workload-kind.ts'
+import { asUserWorkload, type CommandWorkload } from '../../workloads/kinds.ts'
 
 /** How the caller runs the trials: where, and until which signal. */
 interface Execution extends Partial<SimulatedOptions>, Pick<CommandRun, 'onFailedBaseline' | 'unreplayed'> {
@@ -48,7 +50,7 @@ export function checkRequest(request: CampaignRequest, output: CampaignOutput): 
   for (const workload of workloads.filter(hasPlans))
     tryPlan(baseSeed, { ...generate, workload: workload.name }, workload)
   for (const workload of workloads)
-    for (const sentence of settingWarnings(workload.given, hasPlans(workload) ? generate.brokers : 0))
+    for (const sentence of settingWarnings(asUserWorkload(workload)?.given, hasPlans(workload) ? generate.brokers : 0))
       output.warn(`warning: ${workload.name}: ${sentence}`)
   for (const { name } of HISTORY_CHECKERS)
     if (request.checkers?.includes(name) === true && !workloads.some(({ checkers }) => checkers.includes(name)))
@@ -77,11 +79,12 @@ export async function runRequest(
   const { workloads, timeMs, maxFailures, shard, stored, saveCorpus } = request
   let { corpus } = request
   const planned = workloads.filter(hasPlans)
-  const swept = workloads.filter(workload => !planned.includes(workload))
-  for (const workload of planned.filter(({ setup }) => setup !== undefined)) {
-    workload.setup!.allow(request.switches)
+  const swept = workloads.filter(hasCommand)
+  for (const workload of planned.filter(isService)) {
+    if (workload.setup === undefined) continue
+    workload.setup.allow(request.switches)
     // Before any thread starts, so that the commands run only once.
-    await workload.prepare!().finally(() => workload.ended?.())
+    await workload.prepare().finally(() => workload.ended())
   }
   // Sweeps come first: they have an end, so the trials get the time that they leave.
   const sharesTime = timeMs > 0 && request.workloads.length > 1
@@ -122,7 +125,7 @@ export async function runRequest(
 }
 
 async function processSubjects(
-  request: CampaignRequest,
+  request: Omit<CampaignRequest, 'workloads'> & { readonly workloads: readonly CommandWorkload[] },
   record: CampaignRecord,
   output: CampaignOutput,
   { signal, ownWorkloads, onFailedBaseline, unreplayed, replayMs = 0 }: Execution,

@@ -8,6 +8,7 @@ import { TrialError } from '../base/trial-error.ts'
 import type { CliOutput } from './output.ts'
 import { wholeNumber } from './suggest.ts'
 import { ValueOption } from './value-option.ts'
+import { isService } from '../config/workload-kind.ts'
 
 const DEFAULT_PORT = 9229
 const RUN_ENDED = 'the replayed run has ended: further stops are in runs for comparison; disconnect to skip them'
@@ -55,7 +56,7 @@ export async function inspecting<T>(
   }
   RUNTIME_EVENTS.subscribe(listener)
   try {
-    if (workload.isService !== true) {
+    if (!isService(workload)) {
       session.disconnect()
       // oxlint-disable-next-line no-debugger -- The workload is loaded: set your breakpoints, and continue.
       debugger

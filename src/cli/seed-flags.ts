@@ -18,6 +18,7 @@ import { supports } from '../config/service-runtimes.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
 import { withGenerateFlags } from './generate-flags.ts'
+import { isService } from '../config/workload-kind.ts'
 
 export interface SeedFlags extends GenerateFlags {
   readonly workload?: string
@@ -55,18 +56,14 @@ export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonl
       `no seed decides a run of the real processes of '${workload.name}'`,
       'give the token of the failure, which starts them again',
     )
-  const generate = generateOptionsOf(
-    withDefaultConfiguration(flags, [workload]),
-    workload.name,
-    workload.isService === true,
-  )
+  const generate = generateOptionsOf(withDefaultConfiguration(flags, [workload]), workload.name, isService(workload))
   checkFamilies(generate, workload)
   checkNamedConditions(generate, [workload])
   checkMetadata(generate, [workload])
   const checkers = flags.checkers?.split(',')
   selectCheckers(checkers ?? ['all'])
   const origin = originOf(
-    { seed, choice: flags.input === undefined || !workload.isService ? {} : { inputSeed: flags.input } },
+    { seed, choice: flags.input === undefined || !isService(workload) ? {} : { inputSeed: flags.input } },
     { generate, checkers },
     workload,
   )

@@ -1,4 +1,5 @@
 /** What each runtime of services can do. The checks of definitions and flags, and the manual, follow from this list. */
+import { hasCommand, type HasKind } from './workload-kind.ts'
 
 /** By the field of a definition that chooses it. */
 export type RuntimeName = 'entry' | 'command'
@@ -111,8 +112,8 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
 ]
 
 /** A workload that is no service runs in the simulation, as a service with an `entry` does. */
-export function supports({ command }: { readonly command?: unknown }, capability: RuntimeCapability['id']): boolean {
-  const own = command === undefined ? 'entry' : 'command'
+export function supports(workload: HasKind, capability: RuntimeCapability['id']): boolean {
+  const own = hasCommand(workload) ? 'command' : 'entry'
   return RUNTIME_CAPABILITIES.some(({ id, runtime }) => id === capability && runtime === own)
 }
 

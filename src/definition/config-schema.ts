@@ -8,6 +8,7 @@ const PROFILES = "`profiles` names sets of flags: { nightly: { time: '30m' } }"
 const isWorkload = (given: unknown): boolean =>
   isFields(given) &&
   typeof given['name'] === 'string' &&
+  typeof given['kind'] === 'string' &&
   ['draw', 'client', 'drain'].every(part => typeof given[part] === 'function')
 
 export const configSchema = fields(

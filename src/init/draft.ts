@@ -12,8 +12,8 @@ import type { ServiceWatch } from '../service/hosting/watch.ts'
 import type { RecordKind, RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
 import type { History } from '../history/operation.ts'
-import type { Workload } from '../../workloads/contract.ts'
 import type { ResolvedService } from '../service/definition/resolved-service.ts'
+import type { ServiceWorkload } from '../../workloads/kinds.ts'
 
 /** A service definition in the making. Its paths are relative to the project. */
 export interface Draft {
@@ -144,8 +144,8 @@ export interface Observed extends ServiceWatch {
     | {
         readonly definition: ResolvedService
         readonly folder: string
-        readonly setup?: Workload['setup']
-        readonly hosts?: NonNullable<Workload['userCode']>['hosts']
+        readonly setup?: ServiceWorkload['setup']
+        readonly hosts?: ServiceWorkload['userCode']['hosts']
       }
     | undefined
   /** Why the service was not started, such as a failed migration. `output` comes from a `setup` command. */

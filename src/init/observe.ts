@@ -2,7 +2,7 @@
  * Runs a service once without faults, in the simulation or as a real process, and collects what it did. The learners of
  * `trial init` improve the config from this result.
  */
-import type { FinishedRun, Workload } from '../../workloads/contract.ts'
+import type { FinishedRun } from '../../workloads/contract.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import { parseSink, sinkName } from '../base/names/sink-name.ts'
 import type { TrialError } from '../base/trial-error.ts'
@@ -30,11 +30,12 @@ import { hasLooped } from './repetitions.ts'
 import type { Address } from '../service/hosting/runtime.ts'
 import { resolveService } from '../service/definition/resolve-service.ts'
 import { withSampleWork } from './observe-samples.ts'
+import type { CommandWorkload, ServiceWorkload } from '../../workloads/kinds.ts'
 
-const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullable<Observed['service']> => ({
+const serviceOf = ({ serviceDefinition, userCode, setup }: ServiceWorkload): NonNullable<Observed['service']> => ({
   definition: serviceDefinition as ResolvedService,
-  folder: userCode!.folder!,
-  hosts: userCode!.hosts,
+  folder: userCode.folder!,
+  hosts: userCode.hosts,
   setup,
 })
 
@@ -48,7 +49,7 @@ interface FailedSetup {
  * Turns an error that kept the service from starting into the result of a try.
  * @throws the error itself, unless another definition could avoid it
  */
-export function refused(error: TrialError & { setup?: FailedSetup }, workload?: Workload): Observed {
+export function refused(error: TrialError & { setup?: FailedSetup }, workload?: ServiceWorkload): Observed {
   // The check uses the error's name, because the config may have loaded a second copy of this package.
   if (!(error instanceof Error) || error.name !== 'TrialError' || error.code === 'output') throw error
   return {
@@ -64,7 +65,11 @@ export function refused(error: TrialError & { setup?: FailedSetup }, workload?: 
 }
 
 /** @param given entries with which the run's `outside` begins */
-export async function observeSimulated(workload: Workload, plan: Plan, given?: ReadonlyOutside): Promise<Observed> {
+export async function observeSimulated(
+  workload: ServiceWorkload,
+  plan: Plan,
+  given?: ReadonlyOutside,
+): Promise<Observed> {
   const watch = newWatch()
   const topics = noRequestedTopics()
   const service = serviceOf(workload)
@@ -93,8 +98,8 @@ const NO_SURVEY: CommandSurvey = {
 }
 
 /** @param load makes the workload; an error from it also counts as a refusal */
-export async function observeCommand(load: () => Promise<Workload>, options: SurveyOptions): Promise<Observed> {
-  let workload: Workload | undefined
+export async function observeCommand(load: () => Promise<CommandWorkload>, options: SurveyOptions): Promise<Observed> {
+  let workload: CommandWorkload | undefined
   try {
     workload = await load()
     return observedProcess(await surveyCommand(workload, options), workload)
@@ -103,7 +108,7 @@ export async function observeCommand(load: () => Promise<Workload>, options: Sur
   }
 }
 
-export function observedProcess(survey: CommandSurvey, workload: Workload): Observed {
+export function observedProcess(survey: CommandSurvey, workload: ServiceWorkload): Observed {
   const { run, reason, reads, rejectedIds } = survey
   const outside = run?.outside ?? new Map()
   const { definition: given, ...service } = serviceOf(workload)

@@ -3,7 +3,6 @@
  * without faults.
  */
 import { dirname, resolve } from 'node:path'
-import type { Workload } from '../../workloads/contract.ts'
 import type { ServiceOptions } from '../service/definition/definition.ts'
 import { serviceIn } from '../service/hosting/workload/define-service.ts'
 import type { SurveyOptions } from '../campaign/subjects/process/run-survey.ts'
@@ -13,13 +12,17 @@ import type { Draft, DraftFeed, Run } from './draft.ts'
 import { observeCommand } from './observe.ts'
 import { asTried, type ConfigPlace } from './try-draft.ts'
 import { firstKinds } from './records/draft-entities.ts'
+import type { CommandWorkload } from '../../workloads/kinds.ts'
 
 /** The first batch has at least this many records in each topic, and at least one for each partition. */
 const FIRST_RECORDS = 6
 
 /** @throws TrialError if the draft is refused */
-export const commandOf = async (draft: Draft, { file, root, here }: ConfigPlace): Promise<Workload> =>
-  serviceIn(resolve(dirname(file)), (await evaluateConfig(definitionText(draft, root, here), file)) as ServiceOptions)
+export const commandOf = async (draft: Draft, { file, root, here }: ConfigPlace): Promise<CommandWorkload> =>
+  serviceIn(
+    resolve(dirname(file)),
+    (await evaluateConfig(definitionText(draft, root, here), file)) as ServiceOptions,
+  ) as CommandWorkload
 
 export const commandTries =
   (place: ConfigPlace, options: SurveyOptions): Run =>

@@ -19,6 +19,7 @@ import { groupBy } from '../base/group-by.ts'
 import { inputGroups, isEntityStep, isSingleSend, toFeed } from '../config/input.ts'
 import { entitiesOf, firstKinds, hasOnlyLaterSteps } from './records/draft-entities.ts'
 import type { MetadataMode } from '../config/cluster.ts'
+import type { ServiceWorkload } from '../../workloads/kinds.ts'
 
 /** This dummy topic is fed while no input is known, because a definition needs a feed. */
 export const NO_TOPIC = 'trial-init'
@@ -49,8 +50,9 @@ export interface ConfigPlace {
 }
 
 /** Accepts all proposed lines. @throws TrialError if the draft is refused */
-export async function workloadOf(draft: Draft, { file, root, here, switches }: ConfigPlace): Promise<Workload> {
-  const workload = (await evaluateConfig(withLinesAccepted(configText(draft, root, here)), file)).workloads![0]!
+export async function workloadOf(draft: Draft, { file, root, here, switches }: ConfigPlace): Promise<ServiceWorkload> {
+  const workload = (await evaluateConfig(withLinesAccepted(configText(draft, root, here)), file))
+    .workloads![0] as ServiceWorkload
   workload.setup?.allow(switches ?? {})
   return workload
 }

@@ -8,6 +8,7 @@ import type { PinnedClientConfig } from '../config/workload.ts'
 import { CLUSTER_FAMILIES, FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
 import { type Experiment, experimentText } from './sweep/experiment.ts'
 import { type ExperimentFault, isClientFault, WORKLOAD_FAULTS } from './sweep/fault-catalogue.ts'
+import { type HasKind, hasUserCode, isService } from '../config/workload-kind.ts'
 
 /** How many faults a plan has. */
 export const FAULT_RATES = ['low', 'normal', 'high'] as const
@@ -235,28 +236,19 @@ export const hasClusterFamilies = (families: readonly FaultFamily[]): boolean =>
 /** @throws TrialError('config') if the workload could get none of the requested faults, because it is no service */
 export function checkFamilies(
   { families, experiments = [], scenario }: Pick<GenerateOptions, 'families' | 'experiments' | 'scenario'>,
-  {
-    name,
-    isService,
-    hasGenerator,
-    userCode,
-  }: {
-    readonly name: string
-    readonly hasGenerator?: boolean
-    readonly isService?: boolean
-    readonly userCode?: object
-  },
+  workload: HasKind & { readonly name: string },
 ): void {
+  const { name } = workload
   const onlyOfClients = families.length === 0 && experiments.length > 0 && experiments.every(isClientFault)
-  if (isService === true && hasGenerator !== true && onlyOfClients && scenario === undefined)
+  if (isService(workload) && workload.kind !== 'module' && onlyOfClients && scenario === undefined)
     throw new TrialError(
       'config',
       `the sweep of service '${name}' has no ${experiments.join(' or ')}, because it has no \`generator\``,
       `name the request in a scenario, such as '${experiments[0]} after OffsetCommit'`,
     )
-  if (isService === true) return
-  if (scenario !== undefined) return checkWorkloadScenario(scenario, name, userCode !== undefined)
-  if (userCode !== undefined && experiments.some(fault => WORKLOAD_FAULTS.includes(fault))) return
+  if (isService(workload)) return
+  if (scenario !== undefined) return checkWorkloadScenario(scenario, name, hasUserCode(workload))
+  if (hasUserCode(workload) && experiments.some(fault => WORKLOAD_FAULTS.includes(fault))) return
   const named = [...families, ...experiments]
   if (named.length === 0 || CLUSTER_FAMILIES.some(family => families.includes(family))) return
   throw new TrialError(

@@ -20,16 +20,14 @@ import { drawOne, rootOf } from './seed-random.ts'
 import { allowsTypical, typicalCluster, typicalFeatures } from './service/typical-cluster.ts'
 import { type Swarm, swarm, withZooKeeper } from './swarm.ts'
 import type { WorkloadInput } from '../config/input.ts'
+import { type HasKind, hasUserCode, isService } from '../config/workload-kind.ts'
 
-export interface WorkloadGenerator extends InModes {
+export interface WorkloadGenerator extends HasKind, InModes {
   readonly name: string
-  readonly isService?: boolean
   readonly given?: GivenSettings
   readonly needsCleanElections?: boolean
   readonly input?: WorkloadInput
   readonly variant?: string
-  /** Absent for built-in workloads. */
-  readonly userCode?: object
   readonly definition?: { readonly name: string; readonly nemesis?: unknown }
   readonly variants?: { workload(name: string): WorkloadGenerator | undefined }
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
@@ -72,7 +70,7 @@ export function drawBasis(
   checkMetadata({ ...options, fixes: [] }, [workload])
   checkBrokerCount(options, pinned)
   checkFamilies(options, workload)
-  const isTypical = workload.isService === true && allowsTypical(options)
+  const isTypical = isService(workload) && allowsTypical(options)
   const drawn = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
   const isClean = options.givesRequired === true && workload.needsCleanElections === true
   const features = fitFeatures(isClean ? { ...drawn, unclean: false } : drawn, { seed, options, given, isTypical })
@@ -108,8 +106,8 @@ export function drawBasis(
   const coordinators = coordinatorsOf(draft, cluster.server)
   return {
     seed,
-    workload: workload.userCode === undefined ? workload.name : '',
-    hasUserCode: workload.userCode !== undefined,
+    workload: hasUserCode(workload) ? '' : workload.name,
+    hasUserCode: hasUserCode(workload),
     options,
     pinned,
     given,

@@ -18,6 +18,7 @@ import { runTrial } from '../trial/run-plan.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
 import { sentInputs } from './counterexample.ts'
 import { logOf } from './explain-finding.ts'
+import { asService, asUserWorkload } from '../../workloads/kinds.ts'
 
 /** Each stuck partition may ask for its own runs. */
 const MAX_RUNS = 4
@@ -51,7 +52,11 @@ async function runControl(control: Control, original: Plan, workload: Workload):
   const varied = isBaseline ? workload : inVariant(workload, original.variant)
   const plan = isBaseline
     ? baselinePlan(workload, OTHER_RECORDS)
-    : controlPlan(control, applyConditions(original, varied.facts), varied.userCode?.firstId ?? 0)
+    : controlPlan(
+        control,
+        applyConditions(original, asService(varied)?.facts),
+        asUserWorkload(varied)?.userCode.firstId ?? 0,
+      )
   if (plan === undefined) return undefined
   const trace = new ColumnarTrace()
   try {

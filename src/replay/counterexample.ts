@@ -19,6 +19,7 @@ import {
 import type { History } from '../history/operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { CounterexampleSection } from '../../reports/report-model.ts'
+import { hasUserCode } from '../config/workload-kind.ts'
 
 /** More than this is no counterexample that anyone reads. The plan file has all of the input. */
 const MAX_LINES = 12
@@ -114,9 +115,10 @@ function ofFailedEntity(all: readonly InputOperation[], input: WorkloadInput, fi
 }
 
 /** The records and requests that were sent to a user's code, by time. None for a workload that ships. */
-export function sentInputs({ operations }: Plan, { input, userCode }: Workload, history: History): SentInput[] {
-  if (input === undefined) return []
-  const firstId = userCode?.firstId ?? 0
+export function sentInputs({ operations }: Plan, workload: Workload, history: History): SentInput[] {
+  if (!hasUserCode(workload)) return []
+  const { input } = workload
+  const { firstId } = workload.userCode
   const planned = new Map(operations.filter(isInputOperation).map(operation => [operation.id, operation]))
   const places = new Map(
     Object.entries(idsByOffset(history)).flatMap(([partition, ids]) =>

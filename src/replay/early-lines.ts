@@ -10,6 +10,7 @@ import { seedOf } from '../stored/seeds/portable-seed.ts'
 import type { SeededFailure } from './run-store/report-failure.ts'
 import { labelledTitle } from './user-code.ts'
 import { shortened } from '../base/text/shortened.ts'
+import { asUserWorkload } from '../../workloads/kinds.ts'
 
 /** A user's check may put whole rows into a title. The story has all of it. */
 const LONGEST_TITLE = 300
@@ -22,7 +23,7 @@ export function earlyLines(
 
   willShrink = false,
 ): string {
-  const title = masked(labelledTitle(finding, plan, workload.userCode)).replace(/\s+/g, ' ')
+  const title = masked(labelledTitle(finding, plan, asUserWorkload(workload)?.userCode)).replace(/\s+/g, ' ')
   const shown = shortened(title, LONGEST_TITLE)
   return [
     `found ${finding.anomaly} in ${workload.name}, seed ${seedOf({ ...plan, origin })}: ${shown}`,

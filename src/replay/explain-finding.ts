@@ -17,6 +17,7 @@ import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import type { TracedReference } from '../trial/running-trial.ts'
 import { sentInputs } from './counterexample.ts'
 import { filesIn } from './user-code.ts'
+import { asUserWorkload } from '../../workloads/kinds.ts'
 
 interface SeenRun extends ObservedRun {
   readonly plan: Plan
@@ -27,7 +28,7 @@ interface SeenRun extends ObservedRun {
 
 /** In a system of several programs, the story and the causes describe the program at fault. */
 export function explain(finding: Finding, { plan, references = [], ...seen }: SeenRun, workload: Workload) {
-  const { userCode } = workload
+  const userCode = asUserWorkload(workload)?.userCode
   const names = { nameOf: hostNamer(plan), programs: programsOf(plan) }
   const run = { ...seen, ...names, plan, finding, isReal: plan.served !== undefined }
   const question = finding.known === undefined ? suiteQuestion(run) : undefined

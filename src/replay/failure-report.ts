@@ -47,6 +47,8 @@ import { explain } from './explain-finding.ts'
 import type { TracedContinuation, TracedReference } from '../trial/running-trial.ts'
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 import { PLAN_FILE } from '../stored/run-folders/run-folder.ts'
+import { isService } from '../config/workload-kind.ts'
+import { asService, asUserWorkload } from '../../workloads/kinds.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -210,9 +212,9 @@ export function describeRun(
   const subject = finding ?? request.subject ?? subjectWithoutFailure(plan, result)
   const checked = { findings: result.findings, history: result.history }
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
-  const { userCode } = workload
+  const userCode = asUserWorkload(workload)?.userCode
   const varied = inVariant(workload, plan.variant)
-  const planned = applyConditions(plan, varied.facts)
+  const planned = applyConditions(plan, asService(varied)?.facts)
   const applied = continued ? { ...planned, operations: [...planned.operations, ...addedSteps] } : planned
   const inputs = sentInputs(applied, varied, result.history)
   // A control run changes the plan, which lacks the new steps.
@@ -234,12 +236,12 @@ export function describeRun(
     story,
     program,
     sideBySide,
-    referenceRuns: workload.isService === true ? (references?.length ?? 0) : undefined,
+    referenceRuns: isService(workload) ? (references?.length ?? 0) : undefined,
     causes: causes.length > 0 ? causes.map(one => withStepNumbers(one, story)) : causesInKafka(subject, plan, result),
     ...checked,
     notes,
     warnings: [...warnings, ...untold],
-    counterexample: counterexampleOf(applied, varied.input, subject, result.history, shown),
+    counterexample: counterexampleOf(applied, asUserWorkload(varied)?.input, subject, result.history, shown),
     owed: result.owed,
     checkers: result.checkers,
     marks: result.marks,

@@ -18,11 +18,12 @@ import { buildId } from '../stored/build-id.ts'
 import { buildBitsOf } from '../stored/migrations/releases.ts'
 import { mixString } from '../base/random.ts'
 import { ORIGIN_FORMAT, type SeedOrigin } from '../stored/seeds/seed-origin.ts'
+import { isService } from '../config/workload-kind.ts'
 
-const defaultsOf = ({ name, isService }: Workload): GenerateOptions => ({
+const defaultsOf = (workload: Workload): GenerateOptions => ({
   ...DEFAULT_GENERATE_OPTIONS,
-  workload: name,
-  families: isService === true ? ALL_FAMILIES : CLUSTER_FAMILIES,
+  workload: workload.name,
+  families: isService(workload) ? ALL_FAMILIES : CLUSTER_FAMILIES,
 })
 
 interface OfSweep {
@@ -39,18 +40,19 @@ export function originOf(
   const { experiments: _, exotic, givesRequired, scenario = experiment?.faults, ...others } = { ...generate, ...choice }
   // The families do not change the plan of a scenario.
   const deciding = { ...others, workload: workload.name, ...(scenario && { scenario, families: defaults.families }) }
-  const isRequired = givesRequired && workload.needsCleanElections && !(scenario && getsSafeCluster(generate, workload))
+  const needsCleanElections = workload.kind === 'script' && workload.needsCleanElections
+  const isRequired = givesRequired && needsCleanElections && !(scenario && getsSafeCluster(generate, workload))
   const differing = Object.entries({
     ...deciding,
     ...(exotic && { exotic }),
     ...(isRequired && { givesRequired }),
   }).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, name)))
   // The default of such a workload is `required`, so its command must also name `any`.
-  if (workload.needsCleanElections && !givesRequired && others.profile === 'any') differing.push(['profile', 'any'])
+  if (needsCleanElections && !givesRequired && others.profile === 'any') differing.push(['profile', 'any'])
   return {
     seed,
     workload: workload.name,
-    ...(workload.isService === true && { isService: true }),
+    ...(isService(workload) && { isService: true }),
     options: Object.fromEntries(differing),
     ...(checkers && { checkers }),
     ...(descent && { descent }),

@@ -23,6 +23,7 @@ import { sameReason } from '../trial/same-failure.ts'
 import { surveyPoints } from '../trial/users/scenario-trial.ts'
 import type { TracedRun } from './failure-report.ts'
 import { planOfOrigin } from './plan-of-origin.ts'
+import { isSimulatedService } from '../config/workload-kind.ts'
 
 /** The first run usually shows the failure. */
 const MAX_RUNS = 4
@@ -37,7 +38,7 @@ export async function findRegressionPoint(
   isInterrupted = () => false,
 ): Promise<RegressionPoint | undefined> {
   const { plan, result, finding, model } = run
-  const isSwept = workload.isService === true && workload.injectionPoints !== undefined && canVaryPlans(backendOf(plan))
+  const isSwept = isSimulatedService(workload) && canVaryPlans(backendOf(plan))
   if (!isSwept || finding === undefined || model.reproduce.expect !== 'valid' || result.faults.length === 0)
     return undefined
   if (isInterrupted()) return undefined

@@ -45,7 +45,7 @@ export interface Reproducible {
 
 /** `config` is the config file that was loaded, and `test` the test that has passed the workload as an object. */
 export function homeOf(workload: Workload, config: string | undefined, test?: TestCase): Home {
-  if (isShipped(workload) || workload.testsLibrary === true) return 'package'
+  if (isShipped(workload) || workload.kind === 'library') return 'package'
   if (test !== undefined) return { test }
   return config === undefined ? 'test' : { config }
 }

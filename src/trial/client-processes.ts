@@ -22,6 +22,8 @@ import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 import { Instances } from './instances.ts'
 import { isKafkaError } from './own-errors.ts'
 import { skewOf } from '../plan/conditions/catalogue/clock-skew.ts'
+import { isAsync } from '../config/workload-kind.ts'
+import { databaseHosts, recordsClientEnds } from '../../workloads/kinds.ts'
 
 const SHORTEST_PAUSE_US = 500 * US_PER_MS
 const LONGEST_PAUSE_US = 4_000 * US_PER_MS
@@ -103,17 +105,16 @@ export class ClientProcesses implements Observer {
   observe(event: Observation, node: string, incarnation: number): void {
     if (event.kind === 'fault') return void this.faultCount++
     this.instances.stopped(node)
-    if (this.workload.recordsClientEnds === true && this.starts.has(node)) this.history.note(CLIENT_ENDED, { node })
-    if (!this.busy.delete(node) && node !== this.workload.database && !this.workload.stores?.includes(node)) return
+    if (recordsClientEnds(this.workload) && this.starts.has(node)) this.history.note(CLIENT_ENDED, { node })
+    if (!this.busy.delete(node) && !databaseHosts(this.workload).includes(node)) return
     this.history.abandon(node, 'the client process died')
     // After a crash, the nemesis restarts the client (`startClient`).
-    if (event.kind !== 'process-stopped' || event.how !== 'halt' || this.workload.isAsync !== true) return
-    const { restartsAfter } = this.workload
-    if (restartsAfter === undefined) return this.restartScript(node, incarnation)
+    if (event.kind !== 'process-stopped' || event.how !== 'halt' || !isAsync(this.workload)) return
+    if (this.workload.kind === 'script') return this.restartScript(node, incarnation)
     const { facts, outside } = this.shared
     const faults = this.faultCount > 0 ? (this.stop.isSettled ? 'healed' : 'active') : 'none'
-    if (restartsAfter({ host: node, reason: event.reason, time: this.world!.simulation.now, faults, facts, outside }))
-      this.restartService(node, incarnation)
+    const end = { host: node, reason: event.reason, time: this.world!.simulation.now, faults, facts, outside } as const
+    if (this.workload.restartsAfter(end)) this.restartService(node, incarnation)
   }
 
   private restartScript(host: string, incarnation: number): void {

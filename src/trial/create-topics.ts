@@ -13,6 +13,7 @@ import { SETUP_HOST } from '../backend/reserved-hosts.ts'
 import type { World } from '../backend/simulated/world.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { moveLogStarts } from './move-log-starts.ts'
+import { isService } from '../config/workload-kind.ts'
 
 /** Longer than a delayed message with metadata is on its way. */
 const METADATA_US = 3_500 * US_PER_MS
@@ -84,9 +85,10 @@ export const usesTransactions = (plan: Plan): boolean =>
   (plan.conditions?.transactionMarkers ?? plan.conditions?.abortedRecords) !== undefined && hasTransactions(plan)
 
 /** Real processes may read topics that their definition does not name. */
-function inputTopics({ topics, operations }: Plan, { facts }: Workload): readonly TopicSpec[] {
+function inputTopics({ topics, operations }: Plan, workload: Workload): readonly TopicSpec[] {
+  if (!isService(workload)) return topics
   const isSent = (name: string): boolean => operations.some(one => one.f === 'send' && one.topic === name)
-  return topics.filter(({ name }) => facts === undefined || facts.feeds.includes(name) || isSent(name))
+  return topics.filter(({ name }) => workload.facts.feeds.includes(name) || isSent(name))
 }
 
 function* create(env: Env, admin: Admin, topics: readonly TopicSpec[]): Task<void> {

@@ -18,6 +18,7 @@ import {
 import { sameReason } from './same-failure.ts'
 import type { FailedTrial } from './shrink-failure.ts'
 import type { TrialResult } from './trial-result.ts'
+import { asService } from '../../workloads/kinds.ts'
 
 /** Undefined: the run has ended with an error, or no run is left. */
 export type RunCandidate = (plan: Plan) => Promise<TrialResult | undefined>
@@ -48,7 +49,7 @@ class ClockSearch {
   constructor(failed: FailedTrial, run: RunCandidate) {
     const { plan, workload } = failed
     // Listing the hosts does not change the run. Other conditions may add some.
-    const skewedHosts = plan.conditions?.clockSkew && skewedHostsOf(applyConditions(plan, workload.facts))
+    const skewedHosts = plan.conditions?.clockSkew && skewedHostsOf(applyConditions(plan, asService(workload)?.facts))
     this.smallest = skewedHosts ? { ...failed, plan: { ...plan, skewedHosts } } : failed
     this.run = run
   }

@@ -9,6 +9,7 @@ import type { Plan } from '../plan/plan.ts'
 import { focusedPlans } from '../plan/shrink/focused-plans.ts'
 import { laggingPlans } from '../plan/shrink/lagging-plans.ts'
 import type { TrialResult } from './trial-result.ts'
+import { isService } from '../config/workload-kind.ts'
 
 interface Failure {
   readonly workload: Workload
@@ -19,7 +20,7 @@ interface Failure {
 /** Plans with the record of the finding, and then with all records that have written its row. */
 export function startingPlans(plan: Plan, { workload, result, finding }: Failure): Plan[] {
   // The scripts of other workloads may wait for any record.
-  if (workload.isService !== true || workload.userCode === undefined) return []
+  if (!isService(workload)) return []
   const { firstId } = workload.userCode
   const { later, writers = [], against = [] } = builtInEvidence(finding)
   const named = [serviceEvidence(finding).id, later?.id, ...idsOf(against)].filter(id => typeof id === 'number')
@@ -48,10 +49,10 @@ const idsOf = (all: readonly { readonly id: number }[]): number[] => all.map(({ 
 /** Only for a violation in the calls of an API. Each has a fault, even if the failure needs none. */
 export function plansWithLag(plan: Plan, { workload, finding }: Failure): Plan[] {
   const evidence = callEvidenceOf(finding)
-  if (evidence === undefined) return []
+  if (evidence === undefined || !isService(workload)) return []
   const calls = [...evidence.against, evidence.impossible].sort((a, b) => a.index - b.index)
   return laggingPlans(
     plan,
-    idsOf(calls).map(id => id - workload.userCode!.firstId),
+    idsOf(calls).map(id => id - workload.userCode.firstId),
   )
 }

@@ -11,7 +11,7 @@ import { newWatch } from '../../src/service/hosting/watch.ts'
 import { emptyFolder } from '../cli/run-cli.ts'
 import { observedProcess } from '../../src/init/observe.ts'
 import type { CommandSurvey } from '../../src/trial/process/survey-result.ts'
-import type { Workload } from '../../workloads/contract.ts'
+import type { ServiceWorkload } from '../../workloads/kinds.ts'
 
 export type Files = Readonly<Record<string, string>>
 
@@ -45,7 +45,7 @@ export const observed = (parts: Partial<Observed>): Observed => ({
 export function surveyed(survey: CommandSurvey, { name, feeds, fields }: Draft): Observed {
   const requests = 'requests' in fields ? [{ path: '/' }] : []
   const serviceDefinition = { name, feeds: feeds.map(({ topic }) => ({ name: topic })), requests }
-  return observedProcess(survey, { serviceDefinition, userCode: { folder: '.' } } as unknown as Workload)
+  return observedProcess(survey, { serviceDefinition, userCode: { folder: '.' } } as unknown as ServiceWorkload)
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))

@@ -14,6 +14,7 @@ import { withAcceptedLines } from '../e2e/accept-lines.ts'
 import { LONG, NIGHTLY } from '../long.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { CONSUMER, type Files, installed, program, proposedIn, serviceOf } from './projects.ts'
+import { ofService } from '../workloads/of-kind.ts'
 
 afterAll(removeFolders)
 
@@ -41,7 +42,7 @@ it('writes a config that excuses nothing, and that loads with each line accepted
   )
   const file = join(installed({ 'main.js': CONSUMER }), 'trial.config.ts')
   const load = async (text: string) =>
-    (await evaluateConfig(text, file)).workloads![0]!.serviceDefinition as ResolvedService
+    ofService((await evaluateConfig(text, file)).workloads![0]!).serviceDefinition as ResolvedService
   const text = configText(draft, './')
   const written = await load(text)
   const accepted = await load(withLinesAccepted(text))

@@ -10,8 +10,9 @@ import { EXPERIMENT_FAULTS, type ExperimentFault } from '../../src/plan/sweep/fa
 import { pointOfName } from '../../src/plan/sweep/scenario.ts'
 import { resolveConditions } from '../../src/service/definition/resolve-conditions.ts'
 import { defineService } from '../../src/service/hosting/workload/define-service.ts'
+import { ofService } from '../workloads/of-kind.ts'
 
-const { facts } = defineService({ name: 'shop', command: ['shop'], feeds: [{ name: 'orders' }] })
+const { facts } = ofService(defineService({ name: 'shop', command: ['shop'], feeds: [{ name: 'orders' }] }))
 const BASELINE = { points: ['before POST /send', 'after POST /send', 'before OffsetCommit'].map(pointOfName) }
 const ALL_OFF = Object.fromEntries(CATALOGUE.map(({ name }) => [name, false]))
 const ALL_ON = Object.fromEntries(CATALOGUE.map(one => [one.name, one.kind !== 'bounded' || one.scale!.least]))

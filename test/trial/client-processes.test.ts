@@ -11,7 +11,13 @@ it('starts a database again that ended by itself, although it had no operations 
   const started: string[] = []
   const clients = ['postgres', 'client-1'].map(host => ({ host }))
   const plan = { cluster: {}, clients, operations: [], topics: [], timing: {} } as unknown as Plan
-  const workload = { isAsync: true, database: 'postgres', *client() {} } as unknown as Workload
+  const workload = {
+    kind: 'service',
+    database: 'postgres',
+    stores: [],
+    restartsAfter: () => true,
+    *client() {},
+  } as unknown as Workload
   const history = { abandon() {}, client() {} } as unknown as HistoryRecorder
   const processes = new ClientProcesses(plan, workload, history, new Future<void>(), {
     facts: { conditions: {} },

@@ -9,6 +9,7 @@ import { shrinkWithInput } from '../../src/plan/shrink/shrink-with-input.ts'
 import { isOfOtherKey } from '../../src/trial/starting-plans.ts'
 import { defineWorkload } from '../../workloads/user/define-workload.ts'
 import { invocationOf } from '../../workloads/user/operations/generate.ts'
+import { ofUser } from '../workloads/of-kind.ts'
 
 const keysIn = ({ operations }: Plan): string[] =>
   [
@@ -16,17 +17,19 @@ const keysIn = ({ operations }: Plan): string[] =>
   ].sort()
 
 it('the first candidate has only the key of the violation', async () => {
-  const workload = defineWorkload({
-    name: 'keys',
-    generator: id => fc.constantFrom('a', 'b', 'c').map(key => ({ f: 'write', value: [key, id] })),
-    client: () => async () => {},
-    check: () => true,
-  })
+  const workload = ofUser(
+    defineWorkload({
+      name: 'keys',
+      generator: id => fc.constantFrom('a', 'b', 'c').map(key => ({ f: 'write', value: [key, id] })),
+      client: () => async () => {},
+      check: () => true,
+    }),
+  )
   const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [], workload: workload.name }, workload)
   const evidence = { key: 'b', impossible: { f: 'read', value: null } }
   const finding = { evidence, historyChecker: { name: 'linearizable', isBuiltIn: true } } as unknown as Finding
   const tried: Plan[] = []
   const fails = (candidate: Plan): boolean => tried.push(candidate) > 0
-  await shrinkWithInput(plan, workload.input!, { budget: 5, fails }, isOfOtherKey(finding))
+  await shrinkWithInput(plan, workload.input, { budget: 5, fails }, isOfOtherKey(finding))
   expect([keysIn(plan), keysIn(tried[0]!)]).toEqual([['a', 'b', 'c'], ['b']])
 })

@@ -15,12 +15,13 @@ import { runClient } from '../clients/client-script.ts'
 import { drainTopics } from '../clients/drain.ts'
 import { plainName, plainPayload } from '../clients/records.ts'
 import { hasTransactions, runTransactions } from '../clients/transact.ts'
-import type { ClientContext, DrainContext, DrainResult, Workload } from '../contract.ts'
+import type { ClientContext, DrainContext, DrainResult } from '../contract.ts'
 import { inputOf } from './copy-sink.ts'
 import { drawPipeline, type PipelinePlans } from './draw-pipeline.ts'
 import { finishImport, runImportJob } from './import-job.ts'
 import { Interruptions } from './interruptions.ts'
 import { inputKey, type Instance, runInstance, type PipelineSink, untilProcessed } from './pipeline.ts'
+import type { BuiltInWorkload } from '../kinds.ts'
 
 export type Semantics = 'exactly-once' | 'at-least-once' | 'at-most-once'
 
@@ -38,9 +39,10 @@ export interface PipelineDefinition extends PipelinePlans {
   readonly outputsAtLast: (context: DrainContext, read: readonly Json[]) => readonly Json[]
 }
 
-export function definePipeline(pipeline: PipelineDefinition): Workload {
+export function definePipeline(pipeline: PipelineDefinition): BuiltInWorkload {
   const { name, describes, property, isTransactional, semantics } = pipeline
   return {
+    kind: 'built-in',
     name,
     describes,
     property,

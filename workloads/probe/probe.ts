@@ -14,13 +14,15 @@ import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { TopicDescription } from '../../src/kafka/client/admin/topic-calls.ts'
 import { drainTopics } from '../clients/drain.ts'
 import { plainName } from '../clients/records.ts'
-import type { ClientRecorder, DrainContext, DrainResult, Workload } from '../contract.ts'
+import type { ClientRecorder, DrainContext, DrainResult } from '../contract.ts'
 import { fence, fetchOffset, PROBED_GROUPS, runProbe } from './probe-client.ts'
+import type { BuiltInWorkload } from '../kinds.ts'
 
 /** The plans of this workload give the final read at least twice as long. */
 export const PATIENCE_US = 90 * US_PER_SECOND
 
-export const probe: Workload = {
+export const probe: BuiltInWorkload = {
+  kind: 'built-in',
   name: 'cluster-probe',
   describes: "writes to each partition of a user's cluster while one failure happens",
   draw() {

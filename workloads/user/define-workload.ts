@@ -199,6 +199,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
   const withCluster = { ...definition, described: given.cluster }
   const userCode = { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 }
   return {
+    kind: 'script',
     name,
     definition: given.cluster === undefined ? definition : withCluster,
     describes: definition.describes ?? 'a workload of your own',
@@ -219,7 +220,6 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     ...(checksOperations && { kafkaHistory: withoutRecorded }),
     allowed: definition.allowed ?? [],
     needsCleanElections: needsCleanElections(definition.requires),
-    isAsync: true,
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
     userCode: withRecheck(userCode, definition),
     async runUserCheck(history, outside) {

@@ -16,6 +16,7 @@ import { shrinkWithConditions } from '../../trial/shrink-conditions.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { keepLine } from './keep-line.ts'
 import { checkReplay, type ReplayInTest, replayTarget } from './replay-in-test.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 /**
  * A trial of another workload changes nothing, so that a forgotten variable cannot skip the trials of a test.
@@ -88,7 +89,7 @@ async function shrunkText(target: ReplayTarget, shrinkBudget: number, replaying:
   if (target.kind !== 'plan') throw new TrialError('usage', 'a run of real processes cannot be shrunk further')
   const { out, test, signal, scope } = replaying
   const { workload } = target.reproduction
-  workload.setup?.allow(replaying.switches)
+  asService(workload)?.setup?.allow(replaying.switches)
   const failed = await replayedFailure(target.reproduction)
   if (failed === undefined) return undefined
   const shrunk = await shrinkWithConditions(failed, { shrinkBudget, isInterrupted: () => signal?.aborted === true })

@@ -3,25 +3,26 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import { isOfStart } from '../../config/injection-point.ts'
-import { supports } from '../../config/service-runtimes.ts'
 import { experimentsAt, requestOf } from '../../plan/sweep/at-request.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { SIMULATED_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
 import { sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
+import { hasSimulatedUserCode, isService } from '../../config/workload-kind.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 /** @throws TrialError if the test would inject nothing, because it must not pass then */
 export async function scenariosAt(at: string, request: CampaignRequest): Promise<readonly Experiment[]> {
   const { generate, search, switches } = request
   const workload = request.workloads[0]!
-  if (workload.injectionPoints === undefined || supports(workload, 'real-processes'))
+  if (!hasSimulatedUserCode(workload))
     throw new TrialError(
       'usage',
       `\`at\` is for your own workload or a service with an \`entry\`, which '${workload.name}' is not`,
     )
   if (generate.scenario !== undefined || search === 'learning')
     throw new TrialError('usage', '`at` chooses the faults, so leave out `scenario`, `search` and `corpus`')
-  workload.setup?.allow(switches)
+  asService(workload)?.setup?.allow(switches)
   const { points } = await surveyPoints(inVariant(workload, generate.variant))
   const scenarios = experimentsAt(at, points, sweptFaults(generate, workload))
   if (scenarios.length > 0) return scenarios
@@ -36,9 +37,9 @@ export async function scenariosAt(at: string, request: CampaignRequest): Promise
     .join(', ')
   throw new TrialError(
     'config',
-    `${workload.isService ? 'service' : 'workload'} '${workload.name}' has no injection point at '${at}', so nothing was tested; ` +
+    `${isService(workload) ? 'service' : 'workload'} '${workload.name}' has no injection point at '${at}', so nothing was tested; ` +
       (current === ''
-        ? `its baseline has no points${workload.isService ? ': see `trial doctor`' : ''}`
+        ? `its baseline has no points${isService(workload) ? ': see `trial doctor`' : ''}`
         : `set \`at\` to one of: ${current}`),
   )
 }

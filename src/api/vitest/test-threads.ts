@@ -17,6 +17,7 @@ import { guardThread } from '../../campaign/subjects/core/loop-guard.ts'
 import { watchProcessEnd } from './process-end.ts'
 import { ProcessorShare } from './processor-share.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 /** A new thread spends about as long on loading and compiling as on this many trials. */
 const TRIALS_FOR_A_THREAD = 10
@@ -71,7 +72,7 @@ function inWorkers(request: CampaignRequest, service: SharedService | undefined)
   const { jobs, trials, hasDefaultJobs, workloads } = request
   const threads = Math.min(jobs, Math.ceil(trials / (hasDefaultJobs ? TRIALS_FOR_A_THREAD : 1)))
   // A kept thread would have an earlier version of a config file, and not the result of `setup`.
-  const isKept = service !== undefined && workloads[0]!.setup === undefined
+  const isKept = service !== undefined && asService(workloads[0]!)?.setup === undefined
   return async (options, host, signal) => {
     const share = new ProcessorShare()
     const pool = isKept ? takePool() : undefined

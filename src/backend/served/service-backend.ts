@@ -63,8 +63,9 @@ export class ServiceDriver implements Driver {
 
   apply(input: SessionInput): void {
     const { world, workload, outside } = this.trial as ServiceTrial
-    if (input[1] === 'service') workload.receive?.(input[2], input[3], outside)
-    else if (input[1] === 'expire') timeOutEarly(world, outside, input[2])
+    if (input[1] === 'service') {
+      if ('receive' in workload) workload.receive(input[2], input[3], outside)
+    } else if (input[1] === 'expire') timeOutEarly(world, outside, input[2])
     else this.clients.apply(input)
   }
 

@@ -18,6 +18,7 @@ import { runRequest } from '../run-request.ts'
 import type { TrialRecord } from '../trial-record.ts'
 import { readFailures, type StoredFailure, storeFile, toStored, writeFailures } from './failure-store.ts'
 import { type ReplaySummary, ReplayThread } from './replay-thread.ts'
+import { hasCommand, isSimulatedService } from '../../config/workload-kind.ts'
 
 export interface EarlierOptions {
   /** Where failures are stored; undefined: nowhere. */
@@ -97,9 +98,9 @@ export class EarlierFailures implements TrialListener {
     const failed: TrialSummary[] = []
     // As in a campaign, the commands of `setup` run before any thread starts.
     for (const workload of new Set(failures.map(one => one.workload))) {
-      if (workload.setup === undefined || !supports(workload, 'random-trials')) continue
+      if (!isSimulatedService(workload) || workload.setup === undefined) continue
       workload.setup.allow(request.switches)
-      await workload.prepare!().finally(() => workload.ended?.())
+      await workload.prepare().finally(() => workload.ended())
     }
     for (const [at, one] of failures.entries()) {
       if (signal.aborted || failed.length >= (request.maxFailures || Infinity)) break
@@ -143,7 +144,7 @@ export class EarlierFailures implements TrialListener {
   ): Promise<ReplaySummary | string> {
     const { configFile, out, writesReports, keepsTraces, switches, commands } = this.request
     const options = { configFile, out, writesReports, keepsTraces, switches }
-    if (supports(workload, 'random-trials'))
+    if (!hasCommand(workload))
       return thread.replay({ ...options, stored, workload: workload.name, startedAs: startedAs() }, signal)
     const began = Date.now()
     // The runtime for real processes takes a while to load.

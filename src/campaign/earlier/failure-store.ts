@@ -15,6 +15,7 @@ import { writeWhole } from '../../base/files/write-file.ts'
 import { seedOriginSchema } from '../../stored/seeds/seed-origin.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import { withMigratedOrigin } from '../../stored/migrations/seed-origin.ts'
+import { asService, asUserWorkload } from '../../../workloads/kinds.ts'
 
 const FORMAT = 1
 const MAX_FAILURES = 20
@@ -49,13 +50,21 @@ export function toStored(failure: ReportedFailure, cause: string | undefined): S
  */
 export function storeFile(folder: string, request: CampaignRequest, workload: Workload): string {
   const { configFile, checkers, commands, switches } = request
-  const { name, given, facts } = workload
+  const { name } = workload
   const generate = { ...request.generate, workload: name }
   const trials = supports(workload, 'random-trials')
     ? generatePlan('sample', generate, workload)
     : [commands.faults, commands.scenario, commands.words, switches.isolate === true]
   const config = configFile && relative(folder, configFile)
-  const settings = [FORMAT, config, generate, checkers, given, facts, trials]
+  const settings = [
+    FORMAT,
+    config,
+    generate,
+    checkers,
+    asUserWorkload(workload)?.given,
+    asService(workload)?.facts,
+    trials,
+  ]
   return join(folder, '.seeds', `failures-${hashOf(settings)}.json`)
 }
 

@@ -63,7 +63,7 @@ export async function findTarget(run: RunSource, warn: Warn, prefers?: 'code' | 
   }
   const reproduction = await reproductionOf(run, warn)
   const { workload, experiment, name } = reproduction
-  if (prefers === 'code' && (supports(workload, 'real-processes') || workload.testsLibrary === true)) {
+  if (prefers === 'code' && (supports(workload, 'real-processes') || workload.kind === 'library')) {
     const pinned = processesOf(experiment)
     if (pinned !== undefined) return pinned
     warn(`'${name}' is only a recording, and does not run your code: keep the token of the failure`)

@@ -24,7 +24,7 @@ export async function replayService(
   const { ownService, configFile, test, switches } = settings
   const only = readExperimentToken(token)
   const workload = ownService?.workload ?? settings.workloads.find(({ name }) => name === only.workload)
-  if (workload?.command === undefined)
+  if (workload?.kind !== 'command')
     throw new TrialError(
       'config',
       `no service '${only.workload}' with a \`command\` is known here`,

@@ -5,6 +5,7 @@ import type { CampaignOutput } from '../subjects/core/output.ts'
 import type { ReplayTarget } from './find-target.ts'
 import type { Replayed, ReplaySettings } from './replayed.ts'
 import { simulate } from './simulate.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 /** @throws TrialError for a token or settings that cannot be used */
 export async function replay(
@@ -15,7 +16,7 @@ export async function replay(
   settings.signal?.throwIfAborted()
   if (target.kind === 'plan') {
     const { workload } = target.reproduction
-    workload.setup?.allow(settings.switches)
+    asService(workload)?.setup?.allow(settings.switches)
     const guard = isShipped(workload) ? undefined : guardThread()
     guard?.begins(`the replay of ${workload.name}`)
     return simulate(target.reproduction, settings, output).finally(guard?.end)

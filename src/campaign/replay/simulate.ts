@@ -17,6 +17,7 @@ import { runWhatIf } from '../../replay/what-if.ts'
 import { type Replayed, type ReplaySettings, shows, writesReport } from './replayed.ts'
 import { damageIn, damageLines } from '../../trial/users/damage-risks.ts'
 import { reasonIn } from '../../../checkers/verdict.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 export async function simulate(
   reproduction: Reproduction,
@@ -38,7 +39,7 @@ export async function simulate(
     const budget = runs === undefined ? undefined : { runs, events: Number.POSITIVE_INFINITY }
     // A test shows its failure only afterwards, and further runs would stop at the user's breakpoints.
     // Those of a service take longer than the replay itself, so they are made only on request.
-    const runsFurther = !prepared.isKept && !isTest && (workload.isService !== true || runs !== undefined)
+    const runsFurther = !prepared.isKept && !isTest && (!isService(workload) || runs !== undefined)
     const whatIf = runsFurther ? await runWhatIf(run, workload, budget) : undefined
     const point = runsFurther ? await findRegressionPoint(run, workload) : undefined
     output.attempt(() => prepared.write(whatIf, point))

@@ -22,6 +22,7 @@ import { checkNamedConditions, checkScenario, hasOnlySweeps } from './command-se
 import { type GenerateFlags, generateOptionsOf, withDefaultConfiguration } from './generate-settings.ts'
 import { type Switches, switchesFrom } from '../../config/switches.ts'
 import { isPortableSeed } from '../../base/names/token-form.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 /** Names and values are written as on the command line. */
 export interface CampaignSettings extends GenerateFlags, Switches {
@@ -64,10 +65,10 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
   const { workloads: chosen, areNamed, configFile, hasDefaultSeeds, hasTypedFaults = false } = subject
   const hasOnlyCommands = hasOnlySweeps(chosen)
   const { faults, ...withoutFaults } = flags
-  const hasServices = chosen.some(({ isService }) => isService === true)
+  const hasServices = chosen.some(isService)
   const asked = withDefaultConfiguration(hasOnlyCommands ? withoutFaults : flags, chosen)
   const generate = generateOptionsOf(asked, chosen[0]!.name, hasServices)
-  const fitting = chosen.filter(workload => belongsTo(workload, metadataOf(generate)))
+  const fitting = chosen.filter(workload => workload.kind !== 'built-in' || belongsTo(workload, metadataOf(generate)))
   const workloads = areNamed || fitting.length === 0 ? chosen : fitting
   checkMetadata(generate, workloads)
   const baseSeed = baseSeedOf(flags.seed)

@@ -6,13 +6,14 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Search } from '../subjects/simulation/search/blocks.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isClientFault } from '../../plan/sweep/fault-catalogue.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 export const hasOnlySweeps = (workloads: readonly Workload[]): boolean =>
   workloads.length > 0 && !workloads.some(one => supports(one, 'random-trials'))
 
 /** @throws TrialError('usage') for a named condition or variant that one of the services cannot meet */
 export function checkNamedConditions({ conditions, variant }: GenerateOptions, workloads: readonly Workload[]): void {
-  for (const one of workloads.filter(({ isService }) => isService === true)) {
+  for (const one of workloads.filter(isService)) {
     const isReal = supports(one, 'real-processes')
     // A sweep may learn the feeds, and checks the conditions then.
     const facts = isReal && one.facts?.feeds.length === 0 ? undefined : one.facts

@@ -85,7 +85,7 @@ function faultsOf(text: string, hasServices: boolean): Pick<GenerateOptions, 'fa
 
 /** A user's workload gets only the settings of Kafka that give its `requires`, unless the user names others. */
 export const withDefaultConfiguration = (flags: GenerateFlags, workloads: readonly Workload[]): GenerateFlags =>
-  flags.configuration === undefined && workloads.some(one => one.needsCleanElections)
+  flags.configuration === undefined && workloads.some(one => one.kind === 'script' && one.needsCleanElections)
     ? { ...flags, configuration: 'required' }
     : flags
 

@@ -8,6 +8,8 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { CommandService } from '../../service/hosting/workload/command-workload.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import type { CampaignSettings } from './campaign-settings.ts'
+import { hasCommand, isService } from '../../config/workload-kind.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 type Rules = (UnusedOptions | false)[]
 
@@ -25,11 +27,11 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
       configFile === undefined &&
       request.jobs > 1 && { flags: ['--jobs'], why: 'needs a config file from which other threads load the service' },
     !workloads.some(workload => supports(workload, 'real-processes')) && {
-      flags: ['--isolate', ...(workloads.some(({ setup }) => setup) ? [] : ['--allow-real-servers'])],
+      flags: ['--isolate', ...(workloads.some(one => asService(one)?.setup) ? [] : ['--allow-real-servers'])],
       why: 'is for a service with a `command`',
     },
     ...withoutIsolation(workloads, request.switches.isolate),
-    !workloads.some(({ isService }) => isService === true) && {
+    !workloads.some(isService) && {
       flags: ['--exotic', '--conditions', '--variant', '--no-risks'],
       why: 'is for services',
     },
@@ -90,7 +92,8 @@ export function withoutIsolation(workloads: CampaignRequest['workloads'], isolat
   const isAsked =
     isolate ||
     workloads.some(
-      ({ command, setup }) => setup ?? (command as CommandService | undefined)?.definition.isolate !== false,
+      one =>
+        !hasCommand(one) || one.setup !== undefined || (one.command as CommandService).definition.isolate !== false,
     )
   return [!isAsked && { flags: ['--allow-real-servers'], why: 'is not used with `isolate: false`' }]
 }

@@ -19,6 +19,7 @@ import { readSwitches } from '../../campaign/request/switches.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import type { Switches } from '../../config/switches.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 interface DoctorFlags extends CommonFlags, Switches {
   readonly out: string
@@ -40,7 +41,7 @@ export function defineDoctor(command: Command): void {
 
 async function doctor(names: readonly string[], flags: DoctorFlags, output: CliOutput): Promise<ExitCode> {
   const { file, config, workloads } = await loadWorkloads(flags)
-  const services = workloads.filter(({ serviceDefinition }) => serviceDefinition !== undefined)
+  const services = workloads.filter(isService)
   const why = file === undefined ? 'there is no config file in this folder' : `${file} defines no service`
   if (services.length === 0) throw new TrialError('usage', why, `run ${trialCommand('init')}`)
   const known = services.map(({ name }) => name)

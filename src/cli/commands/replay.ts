@@ -36,6 +36,8 @@ import {
 } from '../service-flags.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { supports } from '../../config/service-runtimes.ts'
+import { isService } from '../../config/workload-kind.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 type Flags = ReplayFlags & ServiceFlags & SeedFlags
 
@@ -153,16 +155,16 @@ function unusedBy(target: ReplayTarget, { workloads, config }: NamedRun, flags: 
 
 /** The commands of `setup` are real processes, also for a simulated service or a recording. */
 const unusedBySetup = ({ workload }: Reproduction, flags: readonly string[]): string[] =>
-  flags.filter(flag => workload.setup === undefined || flag !== '--allow-real-servers')
+  flags.filter(flag => asService(workload)?.setup === undefined || flag !== '--allow-real-servers')
 
 function unusedByPlan(reproduction: Reproduction, flags: Flags): (UnusedOptions | false)[] {
   const { workload, plan } = reproduction
   return [
     { flags: unusedBySetup(reproduction, ISOLATION_FLAGS), why: 'is for real processes, and a recording starts none' },
-    !workload.isService && { flags: ['--exotic', '--conditions', '--variant', '--input'], why: 'is for services' },
+    !isService(workload) && { flags: ['--exotic', '--conditions', '--variant', '--input'], why: 'is for services' },
     !isPin(reproduction) && { flags: ['--exact'], why: 'is for a stored plan that runs your own code' },
     isShipped(workload) &&
       plan.served === undefined && { flags: ['--fail-on-cluster-bug'], why: 'is for your own workloads' },
-    ...unusedByFaults(generateOptionsOf(flags, workload.name, workload.isService)),
+    ...unusedByFaults(generateOptionsOf(flags, workload.name, isService(workload))),
   ]
 }

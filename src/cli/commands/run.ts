@@ -38,6 +38,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import type { CommandSurvey } from '../../trial/process/survey-result.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { provesNothing } from '../../campaign/subjects/totals.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 const GROUPS: OptionGroups = {
   'How many trials:': ['--seeds', '--time', '--until-failure', '--max-failures', '--seed', '--watch'],
@@ -192,7 +193,7 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   const isWatched = seedOfWatch() !== undefined
   if (given.watch === true && !isWatched) return watchRuns(given.config, output)
   const asked = await runRequestOf(command, names, given, output)
-  const hasPage = asked.writesReports && asked.workloads.some(({ isService }) => isService === true)
+  const hasPage = asked.writesReports && asked.workloads.some(isService)
   const request = { ...asked, ...(hasPage && { campaignPage: CAMPAIGN_PAGE }) }
   // The environment and the config file may also set `watch`.
   if (request.flags.watch === true && !isWatched) return watchRuns(given.config, output)

@@ -9,6 +9,7 @@ import type { CommandSurvey } from '../../trial/process/survey-result.ts'
 import type { CliOutput } from '../output.ts'
 import { printError, printRemarks, printStages, writeLog } from './print-diagnosis.ts'
 import type { SurveyOptions } from '../../campaign/subjects/process/run-survey.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 /**
  * @param surveys of the real processes, which need not run again
@@ -20,7 +21,7 @@ export async function printFailedBaselines(
   { out, configFile, ...options }: SurveyOptions & Readonly<Record<'out' | 'configFile', string | undefined>>,
   output: CliOutput,
 ): Promise<void> {
-  for (const workload of workloads) {
+  for (const workload of workloads.filter(isService)) {
     const survey = surveys.get(workload)
     if (survey === undefined && !supports(workload, 'deterministic')) continue
     const { name } = workload

@@ -9,6 +9,8 @@ import { PACKAGE } from '../../base/package-folder.ts'
 import { type Fingerprint, shortHash } from '../../campaign/fleet/fingerprint.ts'
 import { buildId } from '../../stored/build-id.ts'
 import { importedNames, withImports } from '../run/imported-files.ts'
+import { isService } from '../../config/workload-kind.ts'
+import { asService, type ServiceWorkload } from '../../../workloads/kinds.ts'
 
 const CODE = /\.(?:[cm]?[jt]sx?|sql|proto|avsc|prisma|graphql)$/
 /** Beside the config file, reporters write such files. */
@@ -24,7 +26,7 @@ export function fingerprintOf(configFile: string | undefined, workloads: readonl
   if (configFile === undefined) return { build: buildId(), parts: {} }
   const config = realpathSync(configFile)
   const root = dirname(config)
-  const starts = [config, ...workloads.flatMap(filesOfService)]
+  const starts = [config, ...workloads.filter(isService).flatMap(filesOfService)]
   const files = withImports(starts, path => !OWN.some(folder => path.startsWith(folder)))
   const parts = [
     ...files.map(path => [relative(root, path).replaceAll(sep, '/'), hashOfFile(path)] as const),
@@ -37,8 +39,9 @@ export function fingerprintOf(configFile: string | undefined, workloads: readonl
 const hashOfFile = (path: string): string => shortHash(readFileSync(path, 'latin1').replaceAll('\r\n', '\n'))
 
 /** Its values, which may come from the environment. Its functions are in the files. */
-function hashOfDefinition({ definition, serviceDefinition }: Workload, root: string): string {
-  const values = valuesIn(serviceDefinition ?? definition).map(([place, value]) => {
+function hashOfDefinition(workload: Workload, root: string): string {
+  const definition = workload.kind === 'script' ? workload.definition : asService(workload)?.serviceDefinition
+  const values = valuesIn(definition).map(([place, value]) => {
     const text = String(value).replaceAll('\r\n', '\n')
     return [place, text.includes(root) ? text.replaceAll(root, '.').replaceAll(sep, '/') : text]
   })
@@ -58,8 +61,7 @@ function valuesIn(value: unknown, place = '', seen = new Set<unknown>()): (reado
  * The files and folders that a definition names. A service may load modules by computed names, so the code in the top
  * folder of each entry counts too, such as all of `src`.
  */
-function filesOfService({ serviceDefinition, userCode }: Workload): string[] {
-  if (serviceDefinition === undefined || userCode === undefined) return []
+function filesOfService({ serviceDefinition, userCode }: ServiceWorkload): string[] {
   const { folder } = userCode
   const named = valuesIn(serviceDefinition).flatMap(([place, value]) => {
     if (typeof value !== 'string' || !/^[^\n\0]{1,250}$/.test(value)) return []

@@ -9,6 +9,7 @@ import { listFiles, repositoryOf } from '../../service/hosting/project-files.ts'
 import { commandOf } from '../../service/hosting/workload/command-workload.ts'
 import { hasOwnPackage, loadConfig } from '../../trial/input/load-config.ts'
 import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import { hasCommand, isService } from '../../config/workload-kind.ts'
 
 export const WORKFLOW = join('.github', 'workflows', 'kafka-trial.yml')
 
@@ -25,7 +26,8 @@ export async function initWorkflow(file: string, isNamed: boolean) {
   const root = repositoryOf('.')
   const here = way(root, '.')
   const config = await loadConfig(file).catch(() => undefined)
-  const services = (config?.workloads ?? []).flatMap(workload => commandOf(workload) ?? [])
+  const all = (config?.workloads ?? []).filter(isService)
+  const services = all.filter(hasCommand).map(commandOf)
   const commands = services.flatMap(({ folder, programs }) =>
     programs.map(({ name, definition: { command = [], cwd = '.' } }) => ({
       name,
@@ -34,9 +36,8 @@ export async function initWorkflow(file: string, isNamed: boolean) {
     })),
   )
   // The list of a project's sources leaves out the folders that builds write.
-  const built = (config?.workloads ?? []).flatMap(({ serviceDefinition, userCode }) => {
-    const entry = (serviceDefinition as ServiceDefinition | undefined)?.entry
-    const folder = userCode?.folder ?? '.'
+  const built = all.flatMap(({ serviceDefinition, userCode: { folder } }) => {
+    const { entry } = serviceDefinition as ServiceDefinition
     return entry === undefined || listFiles(folder).includes(way(folder, resolve(folder, entry)))
       ? []
       : way(root, folder)
@@ -44,7 +45,7 @@ export async function initWorkflow(file: string, isNamed: boolean) {
   const pglite = tested('@electric-sql/pglite')
   const usesPglite = [
     ...services.map(({ definition }) => definition.postgres),
-    ...(config?.workloads ?? []).map(one => (one.serviceDefinition as ServiceDefinition | undefined)?.postgres),
+    ...all.map(one => (one.serviceDefinition as ServiceDefinition).postgres),
   ].some(postgres => postgres === true || (postgres && postgres.server === undefined))
   const { text, missing } = workflowOf(
     { root, project: openProject(root, here) },

@@ -19,6 +19,7 @@ import { printFailure } from '../print-failure.ts'
 import { printTokenHint } from '../replay-command.ts'
 import { reasonLine } from '../../../checkers/verdict.ts'
 import { statsLines } from '../../history/operation-stats.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 const MAX_HARMLESS = 8
 const MISSED_FAULTS = 'A fault or random event of the token did not happen as planned, so the bug may remain.'
@@ -107,7 +108,8 @@ function printRun({ plan, result, finding }: TracedRun, output: CliOutput): void
 export function printComparison(expected: Reproduction, replayed: Replayed, output: CliOutput): void {
   const { likeness, divergence } = replayed
   const { digests, checkpoints } = replayed.result!
-  for (const difference of expected.workload.differences?.(expected.plan.operations) ?? []) output.line(difference)
+  for (const difference of asService(expected.workload)?.differences(expected.plan.operations) ?? [])
+    output.line(difference)
   const history = expected.matchesHistory(digests) ? 'is the same' : 'differs'
   if (likeness === 'other-build') output.line(`another build recorded this run; the history ${history}`)
   if (likeness === 'other-code') output.note('your code has changed since this run was recorded')

@@ -32,7 +32,7 @@ export function chooseWorkloads(
   { config, workloads: available }: LoadedConfig,
 ): ChosenWorkloads {
   const named = namesOf(names, setting)
-  const all = available.filter(workload => !OPTIONAL_WORKLOADS.includes(workload))
+  const all = available.filter(workload => workload.kind !== 'built-in' || !OPTIONAL_WORKLOADS.includes(workload))
   if (named.length === 0) {
     const own = config.workloads ?? []
     return { workloads: own.length > 0 ? own : all, isOwn: own.length > 0 }

@@ -10,6 +10,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { count, listed } from '../../base/text/words.ts'
 import type { CliOutput } from '../output.ts'
 import type { RunRequest } from './run-request.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 const NAMES = Object.keys(CLUSTER_WORKLOADS)
 const ONLY_THESE = `name some of ${NAMES.join(', ')}`
@@ -20,7 +21,7 @@ function refuseMisfits({ workloads, flags, generate, starter, search, verifyEver
   const { families, defects, fixes } = generate
   const problems: readonly (readonly [isPresent: boolean, sentence: string, hint: string])[] = [
     [
-      other?.isService === true,
+      other !== undefined && isService(other),
       `does not run service '${other?.name}', which may touch the data of others`,
       ONLY_THESE,
     ],

@@ -7,6 +7,7 @@ import type { CliOutput } from '../output.ts'
 import { oneOf } from '../suggest.ts'
 import type { RunRequest } from './run-request.ts'
 import { supports } from '../../config/service-runtimes.ts'
+import { hasUserCode } from '../../config/workload-kind.ts'
 
 const BACKENDS = ['simulated', 'kafka'] as const
 export const KAFKA_HOME_HELP = 'a distribution or a built checkout of Kafka; default: 4.3.1, through Maven'
@@ -47,7 +48,7 @@ function problemOf(request: RunRequest): readonly [sentence: string, hint: strin
   if (Object.keys(generate.conditions ?? {}).length > 0)
     return ['cannot bring conditions about', 'leave out --conditions, or use the simulated cluster']
   if (metadataOf(generate) === 'zookeeper') return ['runs with KRaft only', 'leave out --metadata zookeeper']
-  const ofZooKeeper = workloads.find(({ given }) => given?.cluster?.metadata === 'zookeeper')
+  const ofZooKeeper = workloads.filter(hasUserCode).find(({ given }) => given.cluster?.metadata === 'zookeeper')
   if (ofZooKeeper !== undefined)
     return ['runs with KRaft only', `the \`cluster\` of '${ofZooKeeper.name}' has ZooKeeper; run it in the simulation`]
   if (verifyEvery > 0) return ['is not deterministic', 'leave out --verify-determinism']

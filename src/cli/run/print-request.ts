@@ -21,6 +21,7 @@ import { count, timeSpan } from '../../base/text/words.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { faultList } from '../../plan/sweep/chosen-faults.ts'
 import type { Workload } from '../../../workloads/contract.ts'
+import { hasSimulatedUserCode, hasUserCode, isService } from '../../config/workload-kind.ts'
 
 const MAX_LISTED = 1_000
 /** The header only counts the workloads if there are more. */
@@ -80,7 +81,7 @@ export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
     output.line(
       `${seed} ${workload.name}: ${count(plan.operations.length, 'operation')}, ` +
         `${count(plan.faults.length, 'fault')}; ` +
-        `${plan.swarm.join(', ')}${workload.injectionPoints ? replacementOf(job.index, request, workload) : ''}`,
+        `${plan.swarm.join(', ')}${hasSimulatedUserCode(workload) ? replacementOf(job.index, request, workload) : ''}`,
     )
   }
   if (endsWithSchedule(request))
@@ -109,11 +110,11 @@ function trialSettings(request: RunRequest): readonly Setting[] {
   const workloads = request.workloads.filter(hasTrials)
   if (workloads.length === 0) return []
   if (request.kafka?.running !== undefined) return (request.notTried ?? []).map(what => [`not tried: ${what}`, false])
-  const services = workloads.filter(({ isService }) => isService === true)
+  const services = workloads.filter(isService)
   const typical = allowsTypical(generate) ? services : []
   const areAllTypical = typical.length === workloads.length
   const hasAll = services.length > 0 ? families.length === ALL_FAMILIES.length : hasClusterFamilies(families)
-  const withCluster = workloads.filter(({ given }) => given?.cluster !== undefined)
+  const withCluster = workloads.filter(hasUserCode).filter(({ given }) => given.cluster !== undefined)
   const chosen = [...families, ...SIMULATED_FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))]
   const configuration = generate.givesRequired ? 'required' : profile
   const all = areAllTypical ? 'typical' : 'all'

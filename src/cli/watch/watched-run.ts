@@ -21,6 +21,7 @@ import { isShortCampaign, optimiseLess } from '../../campaign/short-campaign.ts'
 import { commandFiles } from './command-files.ts'
 import { commandOf } from '../../service/hosting/workload/command-workload.ts'
 import { supports } from '../../config/service-runtimes.ts'
+import { hasCommand, isService } from '../../config/workload-kind.ts'
 
 /** Environment variable that gives the runs their common base seed, for a campaign that names none. */
 export const WATCHED = 'KAFKA_TRIAL_WATCHED'
@@ -67,7 +68,7 @@ export async function repeatIfWatched(runCommand: () => Promise<void>): Promise<
 
 /** Real processes start anew in any case, and only new threads get the result of `setup`. */
 const canStayWarm = (workload: Workload): boolean =>
-  workload.isService !== true ||
+  !isService(workload) ||
   (supports(workload, 'loaded-modules') && isReloadable(workload) && workload.setup === undefined)
 
 /** The executor for a campaign in a watched process; undefined in any other. */
@@ -75,7 +76,7 @@ export function watchedExecutor({ workloads, jobs, trials, out }: CampaignReques
   const run = current
   if (run === undefined) return undefined
   reportWritten(resolve(out))
-  for (const service of workloads.flatMap(workload => commandOf(workload) ?? [])) {
+  for (const service of workloads.filter(hasCommand).map(commandOf)) {
     hasRealProcesses = true
     for (const file of commandFiles(service)) reportRead(file, 'checksum', true)
   }

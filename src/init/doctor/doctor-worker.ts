@@ -7,6 +7,7 @@ import { diagnosed } from './diagnose.ts'
 import { examine } from './examine.ts'
 import type { Switches } from '../../config/switches.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 export interface DoctorRequest {
   readonly configFile: string
@@ -18,5 +19,5 @@ export interface DoctorRequest {
 const { configFile, name, ...options } = workerData as DoctorRequest
 allowSamples()
 
-const workload = (await loadConfiguredWorkloads(configFile)).find(one => one.name === name)!
+const workload = (await loadConfiguredWorkloads(configFile)).filter(isService).find(one => one.name === name)!
 parentPort!.postMessage(diagnosed(name, await examine(workload, options)))

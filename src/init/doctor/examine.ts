@@ -1,6 +1,4 @@
 /** Runs a configured service without faults for `trial doctor`, and returns what it did together with a verdict. */
-import type { Workload } from '../../../workloads/contract.ts'
-import { supports } from '../../config/service-runtimes.ts'
 import type { Observed, ObservedRecord } from '../draft.ts'
 import { observeCommand, observeSimulated } from '../observe.ts'
 import { failedStage } from '../stages.ts'
@@ -10,6 +8,8 @@ import type { SurveyOptions } from '../../campaign/subjects/process/run-survey.t
 import { baselinePlan } from '../../trial/users/control-runs.ts'
 import { missesTable } from '../command/failed-statements.ts'
 import { hasSideEffects, whyBroken } from '../progress.ts'
+import { hasCommand } from '../../config/workload-kind.ts'
+import type { ServiceWorkload } from '../../../workloads/kinds.ts'
 
 /**
  * Each record goes to a random input topic (feed), so this many are sent per feed to make it likely that all get one.
@@ -34,8 +34,8 @@ function unlessBroken(examination: Examination): Examination {
   return reason === undefined ? examination : { ...examination, verdict: 'unknown', reason }
 }
 
-export async function examine(workload: Workload, options: SurveyOptions): Promise<Examination> {
-  if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
+export async function examine(workload: ServiceWorkload, options: SurveyOptions): Promise<Examination> {
+  if (hasCommand(workload)) return asExamination(await observeCommand(async () => workload, options))
   workload.setup?.allow(options.switches)
   const { feeds } = workload.serviceDefinition as ResolvedService
   const plan = baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1), options.metadata)

@@ -8,6 +8,7 @@ import {
   simulatedFamilyOf,
   WORKLOAD_FAULTS,
 } from './fault-catalogue.ts'
+import { type HasKind, isService } from '../../config/workload-kind.ts'
 
 /** The first of every three trials is random, so that even a short campaign has both kinds. */
 export const RANDOM_EVERY = 3
@@ -16,14 +17,11 @@ export const RANDOM_EVERY = 3
  * Returns the faults of the sweep. A user who changes the cluster, the fault rate or the length of the fault phase
  * wants random trials, so only explicitly named faults are swept then.
  */
-export function sweptFaults(
-  options: GenerateOptions,
-  workload?: { readonly isService?: boolean; readonly hasGenerator?: boolean },
-): readonly ExperimentFault[] {
+export function sweptFaults(options: GenerateOptions, workload?: HasKind): readonly ExperimentFault[] {
   const { families, experiments = [], faultRate, chaosMs } = options
   const isUsual = allowsTypical(options) && faultRate === 'normal' && chaosMs === 0
-  const ofService = workload?.hasGenerator === true ? SIMULATED_FAULTS : EXPERIMENT_FAULTS
-  return (workload === undefined || workload.isService === true ? ofService : WORKLOAD_FAULTS).filter(
+  const ofService = workload?.kind === 'module' ? SIMULATED_FAULTS : EXPERIMENT_FAULTS
+  return (workload === undefined || isService(workload) ? ofService : WORKLOAD_FAULTS).filter(
     fault => experiments.includes(fault) || (isUsual && families.includes(simulatedFamilyOf(fault))),
   )
 }

@@ -22,6 +22,7 @@ import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
 import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
+import { hasUserCode } from '../../config/workload-kind.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
 export type SeededFailure = ShrunkFailure & { readonly origin?: SeedOrigin }
@@ -179,7 +180,7 @@ export function withoutReport(
   const token = isNamedBySeed && (failure.token?.length ?? 0) > LONGEST_UNSHRUNK_TOKEN ? undefined : failure.token
   const { command } = reproduceLines({ home, origin, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
   const summary = summaryOf({ ...failure, token })
-  const labels = workload.userCode && { hosts: workload.userCode.hosts, verbatim: [] }
+  const labels = hasUserCode(workload) ? { hosts: workload.userCode.hosts, verbatim: [] } : undefined
   const clocks = labelled(neededClocks(plan, failure.result, finding.anomaly), labels)
   const text = [
     `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,

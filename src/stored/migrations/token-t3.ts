@@ -11,6 +11,7 @@ import { behaviourOf } from '../../config/revision.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { FIRST_BUILD, migratedPlan, revisionOf } from './plan-1.ts'
 import type { Release } from './releases.ts'
+import { isAsync } from '../../config/workload-kind.ts'
 
 /** A workload as an object of the old engine. */
 interface ReleasedWorkload {
@@ -73,7 +74,7 @@ export async function withFittingTiming(
 ): Promise<Plan> {
   const workload = workloads.find(({ name }) => name === migrated.workload)
   // A user's code may have been fixed since, so a run without findings says nothing about the timing.
-  if (workload === undefined || workload.isAsync === true) return migrated
+  if (workload === undefined || isAsync(workload)) return migrated
   if (run(migrated, workload).findings.length > 0) return migrated
   const revision = revisionOf({ controllerRegistration: behaviourOf(migrated.cluster).registersControllers })
   const plan = { ...migrated, cluster: { ...migrated.cluster, revision } }
@@ -98,7 +99,7 @@ async function releasedFinding(plan: Plan, workloads: readonly Workload[]): Prom
 
 async function releasedWorkloads(workloads: readonly Workload[]): Promise<readonly ReleasedWorkload[]> {
   const { WORKLOADS, defineWorkload } = await engine()
-  const own = workloads.map(({ definition }) => definition).filter(definition => definition !== undefined)
+  const own = workloads.flatMap(one => (one.kind === 'script' ? [one.definition] : []))
   return [...WORKLOADS, ...own.map(defineWorkload)]
 }
 

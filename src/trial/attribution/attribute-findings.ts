@@ -27,6 +27,7 @@ import { runMasked } from '../users/masked-run.ts'
 import { type RunOptions, runUnmasked } from '../run-plan.ts'
 import { sameAnomaly, type TrialResult } from '../trial-result.ts'
 import { trialVerdict } from '../../../checkers/verdict.ts'
+import { hasUserCode } from '../../config/workload-kind.ts'
 
 export interface AttributedRunOptions extends RunOptions {
   /** Called after each run, including runs with fixes, with the number of its events. */
@@ -179,9 +180,9 @@ class Attribution {
 
   /** A checker of Kafka can decide although the user's check cannot, for example because the clients did nothing. */
   private unknownUserCheck(finding: Finding, { results }: TrialResult): CheckResult | undefined {
-    const { name, userCode } = this.workload
+    const { name } = this.workload
     const isCheckedByOther = finding.checker !== name && results.some(({ checker }) => checker === finding.checker)
-    if (userCode === undefined || !isCheckedByOther) return undefined
+    if (!hasUserCode(this.workload) || !isCheckedByOther) return undefined
     return results.find(({ checker, verdict }) => checker === name && verdict === 'unknown')
   }
 

@@ -7,6 +7,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import type { ClientSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { TrialResult } from '../trial-result.ts'
+import { isAsync } from '../../config/workload-kind.ts'
 
 interface Run {
   readonly plan: Plan
@@ -16,7 +17,7 @@ interface Run {
 }
 
 export function furtherSubjects(finding: Finding, { plan, workload, findings, coordinators }: Run): Subjects {
-  const ofWorkload = workload.subjectsOf?.(finding, plan.topics) ?? {}
+  const ofWorkload = (workload.kind === 'built-in' && workload.subjectsOf?.(finding, plan.topics)) || {}
   if (finding.anomaly !== 'no-progress' || subjectsOf(finding).partitions.length > 0) return ofWorkload
   const everyPartition = { partitions: [...coordinators.dataPartitions] }
   const { client } = evidenceOf(finding)
@@ -28,7 +29,7 @@ export function furtherSubjects(finding: Finding, { plan, workload, findings, co
     ofWorkload,
     coordinators.usedBy(client),
     ...plan.clients.filter(({ host }) => host === client).map(configuredFor),
-    ...(workload.isAsync === true ? stuck : [everyPartition]),
+    ...(isAsync(workload) ? stuck : [everyPartition]),
   ])
 }
 

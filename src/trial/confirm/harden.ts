@@ -14,6 +14,7 @@ import { type Rehearsal, REHEARSALS, rehearse } from './rehearse.ts'
 import { findIn, type WantedFinding } from './same-finding.ts'
 import { withVisibleTriggers } from './visible-triggers.ts'
 import { widened } from './widen-plan.ts'
+import { isAsync } from '../../config/workload-kind.ts'
 
 /** Limits of simulated runs. One with a user's code costs about ten times as much. */
 const MAX_RUNS = 400
@@ -76,7 +77,7 @@ class Hardening {
       if (best.misses.length > 0) best = (await this.better(plan, best, controls)) ?? best
     let draws = 0
     const draw = (): number => draw32(original.rootKey, 'harden', draws++)
-    const mayAddOperations = workload.isAsync !== true
+    const mayAddOperations = !isAsync(workload)
     const limit = mayAddOperations ? MAX_RUNS : MAX_RUNS_OF_USERS
     while (best.misses.length > 0 && this.runs < limit) {
       const plan = widened({ ...best, mayAddOperations, draw })

@@ -17,6 +17,7 @@ import { runTrial } from '../run-plan.ts'
 import { firstBad, type TrialResult } from '../trial-result.ts'
 import { whileTicking } from './run-on-kafka.ts'
 import type { ClusterSurvey } from '../../backend/running/survey.ts'
+import { requiredGuarantees } from '../../../workloads/kinds.ts'
 
 export interface ClusterRunOptions {
   readonly access: ClusterAccess
@@ -70,7 +71,7 @@ async function run(planFor: PlanFor, workload: Workload, options: ClusterRunOpti
       // These plans give `expiry` nothing to check.
       checkers: workload.checkers.filter(name => name !== 'expiry'),
       config: guaranteeConfigOf(plan),
-      requires: workload.requires ?? [],
+      requires: requiredGuarantees(workload),
       drained: found.drained,
       ...(unknown !== undefined && { unknown }),
       ...(isExpiring && { excuse: `${expiry.name} is shorter than the trial, and may explain its anomalies` }),

@@ -2,20 +2,20 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { brokersOf } from '../../config/cluster.ts'
-import { supports } from '../../config/service-runtimes.ts'
 import type { PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { baselinePlan } from '../users/control-runs.ts'
 import { feedIndexOf, toFeed } from '../../config/input.ts'
+import { isSimulatedService } from '../../config/workload-kind.ts'
 
 /**
  * Returns the same plan unless a feed was added or moved, so that its digests still hold.
  * @throws TrialError('config') if the plan sends records to a feed that is gone
  */
 export function bindFeeds(plan: Plan, workload: Workload): Plan {
-  const feeds = workload.facts?.feeds
   // A recording runs none of the user's code.
-  if (feeds === undefined || plan.served !== undefined || supports(workload, 'real-processes')) return plan
+  if (!isSimulatedService(workload) || plan.served !== undefined) return plan
+  const { feeds } = workload.facts
   const bound = (operation: PlanOperation): PlanOperation => {
     if (operation.f !== 'send' || feeds[feedIndexOf(operation)] === operation.topic) return operation
     if (feeds.includes(operation.topic)) return { ...operation, ...toFeed(feeds.indexOf(operation.topic)) }

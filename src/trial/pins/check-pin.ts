@@ -11,6 +11,7 @@ import type { RunWithPoints } from './move-fault.ts'
 import { missingFaults, passes, type PointSearch, type SearchedPoints, searchPoints } from './search-points.ts'
 import { hasChangedArbitraries } from '../../plan/shrink/shrink-values.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
+import { hasUserCode } from '../../config/workload-kind.ts'
 
 export interface Pin extends Pick<PointSearch, 'isReported' | 'checkers' | 'signal'> {
   /** False for a plan without the digests of a run. Its author has chosen the points, so its faults are not moved. */
@@ -108,8 +109,8 @@ function movedText(first: RunWithPoints, { plan }: RunWithPoints, missed: readon
 }
 
 /** The service may no longer understand the stored values, for example after a field was renamed. */
-const outdatedValues = ({ plan, workload: { input } }: RunWithPoints): string[] =>
-  input !== undefined && hasChangedArbitraries(plan.operations, input)
+const outdatedValues = ({ plan, workload }: RunWithPoints): string[] =>
+  hasUserCode(workload) && hasChangedArbitraries(plan.operations, workload.input)
     ? ['the arbitraries have changed, and the token has sent its stored values: check that they still fit your code']
     : []
 

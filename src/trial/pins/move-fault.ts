@@ -20,6 +20,8 @@ import type { Plan } from '../../plan/plan.ts'
 import { killOf } from '../../plan/sweep/experiment-faults.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { type SeenEvent, type InjectionPoints, onAnyHost, WORK_STEPS } from './injection-points.ts'
+import { isService } from '../../config/workload-kind.ts'
+import { asService, asUserWorkload } from '../../../workloads/kinds.ts'
 
 export interface RunWithPoints {
   readonly plan: Plan
@@ -61,7 +63,7 @@ export function plansWithKill(fault: Fault, { plan, workload }: RunWithPoints): 
   const kind = 'at' in fault.when ? undefined : fault.when.on.kind
   const role = kind === 'injection-point' ? 'subject' : kind === 'dependency-used' ? 'other-end' : undefined
   const isError = definitionOf(fault.action.kind).family === 'dependency'
-  if (role === undefined || !isError || workload.facts?.restarts !== true) return []
+  if (role === undefined || !isError || !isService(workload) || !workload.facts.restarts) return []
   const kill = { ...fault, action: killOf({ role, pick: 0 }) }
   return [{ ...plan, faults: plan.faults.map(other => (other === fault ? kill : other)) }]
 }
@@ -116,8 +118,8 @@ export function chainTo(fault: Fault, plan: Plan): Fault[] {
   return [...chain]
 }
 
-const programOn = (host: string | undefined, { userCode }: Workload): string | undefined =>
-  host === undefined ? undefined : userCode?.hosts[host]?.program
+const programOn = (host: string | undefined, workload: Workload): string | undefined =>
+  host === undefined ? undefined : asUserWorkload(workload)?.userCode.hosts[host]?.program
 
 function atOwnEvent(fault: Fault, run: RunWithPoints): Plan[] {
   const { when } = fault
@@ -183,7 +185,8 @@ function targetAt(
     const isSqlite = own.phase === 'written' || own.phase === 'committed'
     if (target.role === 'other-end' || isSqlite) return instance
     if (step.phase === 'durable') return target
-    return workload.database === undefined ? undefined : { host: workload.database }
+    const database = asService(workload)?.database
+    return database === undefined ? undefined : { host: database }
   }
   const isOfProgram =
     EVENTS_OF_PROGRAMS.includes(own.kind) ||

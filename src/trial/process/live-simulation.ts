@@ -12,6 +12,7 @@ import type { RunningTrial } from '../running-trial.ts'
 import { credentialsOfSession } from '../../service/hosting/secrets/run-credentials.ts'
 import { type ExperimentEvent, RUNNER_HOST } from '../../service/hosting/workload/experiment-state.ts'
 import { noteHeldCredentials } from './held-credentials.ts'
+import { asService } from '../../../workloads/kinds.ts'
 
 /** An input without its first element, which is its time. */
 type WithoutTime<T> = T extends readonly [unknown, ...infer R] ? R : never
@@ -102,7 +103,7 @@ export abstract class LiveSimulation {
     const end = this.now + limitMs * 1_000
     for (;;) {
       if (this.failure !== undefined) throw this.failure.error
-      const crash = this.trial.simulation.crashes.find(({ node }) => node === this.trial.workload.database)
+      const crash = this.trial.simulation.crashes.find(({ node }) => node === asService(this.trial.workload)?.database)
       if (crash !== undefined) throw databaseFailure(crash.error)
       if (condition()) return true
       if (this.now >= end) return false

@@ -2,7 +2,6 @@
  * Makes a reference run (a trial's input without faults, for comparison) in a worker thread, while the main thread runs
  * a trial. One thread cannot do both at once, because all runs of a thread use the same databases.
  */
-import type { Workload } from '../../../workloads/contract.ts'
 import type { Switches } from '../../config/switches.ts'
 import { hasPglite } from '../../service/definition/own-databases.ts'
 import { storesOf } from '../../service/definition/stores.ts'
@@ -11,6 +10,7 @@ import { chooseNetwork } from '../../service/hosting/process/network/choose-netw
 import { commandOf, type CommandService } from '../../service/hosting/workload/command-workload.ts'
 import { feedsNamed } from './learned-feeds.ts'
 import { type ReferenceInput, type ReferenceRun, type ReferenceSource, runReference } from './run-reference.ts'
+import type { CommandWorkload } from '../../../workloads/kinds.ts'
 
 /** A request is plain data, so that it can be sent to a thread. */
 export interface ReferenceRequest extends Pick<ReferenceSource, 'seed' | 'batches' | 'baseline' | 'metadata'> {
@@ -50,11 +50,11 @@ export async function requestReference(
 
 /** Makes a requested run. This function is called in the worker thread. */
 export async function runRequestedReference(
-  workload: Workload,
+  workload: CommandWorkload,
   request: ReferenceRequest,
   signal: AbortSignal,
 ): Promise<ReferenceRun> {
-  const service = commandOf(workload)!
+  const service = commandOf(workload)
   const network = await chooseNetwork(service, request.switches, () => {})
   const source = { ...request, network, signal, feeds: feedsNamed(request.feeds, service.definition) }
   const { observation, endedMinutes } = await runReference(workload, source, request.input)

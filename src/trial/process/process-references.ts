@@ -3,7 +3,6 @@
  * input without faults. A serial reference run gets the records one at a time, and the first such run is called the
  * baseline here. Each reference run starts a process, so its result is cached for the whole sweep.
  */
-import type { Workload } from '../../../workloads/contract.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { msToUs } from '../../base/time.ts'
 import { count } from '../../base/text/words.ts'
@@ -30,6 +29,7 @@ import { scaledTimeout } from './wait-limits.ts'
 import type { TracedReference } from '../running-trial.ts'
 import { rejectsLarge } from '../../service/verdict/exemptions/large-records.ts'
 import { attemptsIn } from '../../service/verdict/progress/recovery.ts'
+import type { CommandWorkload } from '../../../workloads/kinds.ts'
 
 /** When the baseline is repeated across the end of a minute, it gets this much time on each side of that instant. */
 const AROUND_MINUTE_MS = 4_000
@@ -113,7 +113,7 @@ function withTimingOfTrial(order: readonly ReferenceStep[], trial: RunObservatio
 }
 
 export class ProcessReferences {
-  private readonly workload: Workload
+  private readonly workload: CommandWorkload
   /** The reference run that got the records of the first trial one at a time. */
   private baseline: BaselineRun | undefined = undefined
   /** A comparison that holds only what the baseline has shown, without the exceptions of any trial. */
@@ -129,9 +129,9 @@ export class ProcessReferences {
   private hasCrossedMinute = false
   private readonly cache: ReferenceCache
 
-  constructor(workload: Workload) {
+  constructor(workload: CommandWorkload) {
     this.workload = workload
-    this.cache = new ReferenceCache(seedsOf(commandOf(workload)!.definition, []) !== undefined)
+    this.cache = new ReferenceCache(seedsOf(commandOf(workload).definition, []) !== undefined)
   }
 
   /**
@@ -179,7 +179,7 @@ export class ProcessReferences {
       const same = attemptsIn(definition, reference, comparison.baseline).find(({ id }) => id === stall.id)
       comparison = { ...comparison, acceptsRefusedStep: same?.isAccepted === true }
     }
-    const { varied } = commandOf(this.workload)!
+    const { varied } = commandOf(this.workload)
     if (comparison && varied) comparison = await varied.reviewed(trial, comparison, runs)
     this.baselineComparison ??= comparison && maskedAsJson({ baseline: comparison.baseline, exceptions: {} })
     return comparison && maskedAsJson(comparison)

@@ -3,7 +3,7 @@
  * without faults), runs some experiments, and checks the result against reference runs.
  */
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
-import type { FinishedRun, PlanFacts, Workload } from '../../../workloads/contract.ts'
+import type { FinishedRun, PlanFacts } from '../../../workloads/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { attributeRun } from '../attribution/attribute-findings.ts'
 import { runServed } from '../run-plan.ts'
@@ -32,6 +32,7 @@ import type { InputBatch } from '../../plan/sweep/candidate.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import { newWatch, SERVICE_WATCH } from '../../service/hosting/watch.ts'
+import type { CommandWorkload } from '../../../workloads/kinds.ts'
 
 export type RunPhase = 'starting' | 'baseline' | 'checking'
 
@@ -101,10 +102,10 @@ export interface ProcessRun {
 /** Hours and days end at a multiple of five minutes in every time zone. A reference run reveals windows of a minute. */
 const currentWindow = (): number => Math.floor(Date.now() / (5 * 60_000))
 
-export async function runProcesses(workload: Workload, options: ProcessRunOptions): Promise<ProcessRun> {
+export async function runProcesses(workload: CommandWorkload, options: ProcessRunOptions): Promise<ProcessRun> {
   options.onPhase?.('starting')
   const firstWindow = currentWindow()
-  const service = commandOf(workload)!
+  const service = commandOf(workload)
   const planned = processPlan(service, { ...options, experiments: BASELINE_BATCHES + options.maxExperiments })
   const { plan: planWithoutRecording, batches } = planned
   const live = new LiveRun(service, planned, options)
@@ -138,10 +139,10 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     if (comparison !== undefined) cluster.append({ comparison })
   }
   const result = await runMasked(plan, workload, {}, async () => {
-    await workload.prepare?.(plan.served.migratedAtMs)
+    await workload.prepare(plan.served.migratedAtMs)
     const observers = [...live.observers, mechanisms]
     const checked = await runServed(planWithoutRecording, workload, serve, { observers, beforeVerdict }).finally(() =>
-      workload.ended?.(),
+      workload.ended(),
     )
     return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)
   })

@@ -2,7 +2,7 @@
  * Performs one reference run with real processes: a single instance gets the records of a trial without faults. The
  * final state of its databases and topics is what the trial's final state is compared with.
  */
-import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
+import type { FinishedRun } from '../../../workloads/contract.ts'
 import { EXCEEDED_LIMIT, IS_INPUT_SENT } from '../../../workloads/outside.ts'
 import type { Millis } from '../../base/time.ts'
 import { runServed } from '../run-plan.ts'
@@ -20,6 +20,7 @@ import { commitsRarely } from './experiments/record-waits.ts'
 import { withMovedInput } from '../../plan/service/moved-input.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import type { TracedReference } from '../running-trial.ts'
+import type { CommandWorkload } from '../../../workloads/kinds.ts'
 
 export const MINUTE_MS = 60_000
 
@@ -46,18 +47,18 @@ export interface ReferenceRun {
 }
 
 /** The services that have left work undone when a reference run stopped them before their next commit. */
-const needsCommitInterval = new WeakSet<Workload>()
+const needsCommitInterval = new WeakSet<CommandWorkload>()
 
 /**
  * Makes a reference run. It does not wait for the next commit of a service that commits rarely, and relies on the flush
  * and commit at SIGTERM instead. If that leaves work undone, the run is repeated with the full wait.
  */
 export async function runReference(
-  workload: Workload,
+  workload: CommandWorkload,
   source: ReferenceSource,
   input: ReferenceInput,
 ): Promise<ReferenceRun> {
-  const service = commandOf(workload)!
+  const service = commandOf(workload)
   const records = allInputOf(source.batches).map(send => ({ ...send, client: CALLER_HOST }))
   const unmoved = processPlan(service, {
     // A run and its repetition differ in `skipsGeneratedKeys`, and so get different random numbers in the databases.
@@ -91,8 +92,8 @@ export async function runReference(
   let finished!: FinishedRun
   const trace = new ColumnarTrace()
   // The trial that asked for this reference run may have left state in this thread, which must be cleared first.
-  workload.ended?.()
-  await workload.prepare?.(planned.plan.served!.migratedAtMs)
+  workload.ended()
+  await workload.prepare(planned.plan.served!.migratedAtMs)
   await runServed(
     planned.plan,
     workload,
@@ -107,7 +108,7 @@ export async function runReference(
       coverage: false,
       beforeVerdict: async run => void (finished = run),
     },
-  ).finally(() => workload.ended?.())
+  ).finally(() => workload.ended())
   if (stopsEarly && !runner.hasFlushed(source.baseline!)) {
     needsCommitInterval.add(workload)
     return runReference(workload, source, input)

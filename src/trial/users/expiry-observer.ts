@@ -5,31 +5,31 @@ import { partitionName } from '../../base/names/partition-name.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import { SESSIONS_END_US } from '../../nemesis/faults/downtime.ts'
 import type { Observer } from '../../simulator/api/observation.ts'
-import type { Workload } from '../../../workloads/contract.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import type { World } from '../../backend/simulated/world.ts'
 import type { Plan } from '../../plan/plan.ts'
+import type { ServiceWorkload } from '../../../workloads/kinds.ts'
 
 interface ObservedTrial {
   readonly plan: Plan
-  readonly workload: Workload
   readonly outside: Outside
   readonly world: World
 }
 
-export const expiryObserver = (trial: ObservedTrial): Observer => ({
+export const expiryObserver = (trial: ObservedTrial, service: ServiceWorkload): Observer => ({
   wants: kind => kind === 'log-start' || kind === 'fault',
   observe(event) {
-    if (event.kind === 'fault' && event.fault === 'downtime' && event.phase === 'start') startExpiry(trial, event.id)
+    if (event.kind === 'fault' && event.fault === 'downtime' && event.phase === 'start')
+      startExpiry(trial, service, event.id)
     if (event.kind !== 'log-start' || event.reason !== 'retention-time') return
     const log = { partition: partitionName(event.topic, event.partition), retentionMs: event.retentionMs }
     for (const segment of event.removed) EXPIRED_SEGMENTS.of(trial.outside).push({ ...segment, ...log })
   },
 })
 
-function startExpiry({ plan, workload: { expireInput }, outside, world }: ObservedTrial, faultId: number): void {
+function startExpiry({ plan, outside, world }: ObservedTrial, { expireInput }: ServiceWorkload, faultId: number): void {
   const { action } = plan.faults.find(({ id }) => id === faultId) ?? {}
-  if (expireInput === undefined || action?.kind !== 'downtime' || action.skippedMs === 0) return
+  if (action?.kind !== 'downtime' || action.skippedMs === 0) return
   const bootstrapServers = brokersOf(plan.cluster).map(({ host }) => host)
   const context = { outside, bootstrapServers, topics: plan.topics }
   world.schedule(SESSIONS_END_US, () => {

@@ -1,11 +1,10 @@
 /** Lists the input variants of a simulated service, and finds out which of them it rejects and which it gets mixed. */
-import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { ExceededLimit } from '../../../workloads/outside.ts'
-import { limitedControlRuns, type RunOptions } from '../run-plan.ts'
+import { limitedControlRuns } from '../run-plan.ts'
 import {
   canBeMixed,
   isRejection,
@@ -20,20 +19,21 @@ import { withMaskedErrors } from './masked-run.ts'
 import { surveyPoints } from './scenario-trial.ts'
 import { countsAs, type RunList } from '../../plan/conditions/run-list.ts'
 import { givesOnlyRisks, unstatedOf } from '../../plan/conditions/unstated.ts'
+import type { ServiceWorkload, SimulatedService } from '../../../workloads/kinds.ts'
 
-const ofBaselines = new WeakMap<Workload, string | undefined>()
-const ofBriefRuns = new WeakMap<Workload, string | undefined>()
+const ofBaselines = new WeakMap<SimulatedService, string | undefined>()
+const ofBriefRuns = new WeakMap<SimulatedService, string | undefined>()
 
 /** The most promising comes first. It needs no run but the baseline of the input as the definition gives it. */
-export async function variantsOf(workload: Workload): Promise<readonly string[]> {
-  return workload.variants?.names?.(await surveyPoints(inVariant(workload, undefined))) ?? []
+export async function variantsOf(workload: SimulatedService): Promise<readonly string[]> {
+  return workload.variants?.names(await surveyPoints(inVariant(workload, undefined))) ?? []
 }
 
 /** Returns the variants with pairs of records for one row, either those that can fail a campaign or the others. */
-export async function collisionsOf(workload: Workload, areRequired: boolean) {
+export async function collisionsOf(workload: SimulatedService, areRequired: boolean) {
   await surveyPoints(workload)
-  const { conditions } = workload.facts!
-  const names = new Set([...(workload.variants?.collisions?.() ?? []), ...(conditions.statedCollisions ?? [])])
+  const { conditions } = workload.facts
+  const names = new Set([...(workload.variants?.collisions() ?? []), ...(conditions.statedCollisions ?? [])])
   return [...names].filter(name => givesOnlyRisks(conditions, name) !== areRequired)
 }
 
@@ -41,14 +41,14 @@ export async function collisionsOf(workload: Workload, areRequired: boolean) {
  * Why no trial may have this variant. It runs the variant's baseline, which its trials need anyway.
  * @param isBrief decide from about a dozen steps, for a variant that may never get a trial
  */
-export async function whyDropped(workload: Workload, name: string, isBrief = false) {
+export async function whyDropped(workload: SimulatedService, name: string, isBrief = false) {
   const varied = inVariant(workload, name)
   const reasons = isBrief ? ofBriefRuns : ofBaselines
   if (reasons.has(varied)) return reasons.get(varied)
-  const runsOf = (one: Workload) => limitedControlRuns(baselinePlan(one, 1), one, {})
+  const runsOf = (one: SimulatedService) => limitedControlRuns(baselinePlan(one, 1), one, {})
   const reason = await withMaskedErrors(baselinePlan(workload, 1), workload, async () => {
     try {
-      return masked(await workload.variants!.whyDropped!(name, runsOf, isBrief))
+      return masked(await workload.variants!.whyDropped(name, runsOf, isBrief))
     } catch (error) {
       if (error instanceof ExceededLimit) return error.message
       throw error
@@ -59,19 +59,19 @@ export async function whyDropped(workload: Workload, name: string, isBrief = fal
 }
 
 /** Lists the runs that a `check` or an arbitrary switches off, in both runtimes. */
-export function listSwitchedOff(list: RunList, { facts }: Workload): void {
-  for (const part of facts!.switchedOff?.() ?? [])
+export function listSwitchedOff(list: RunList, { facts }: ServiceWorkload): void {
+  for (const part of facts.switchedOff?.() ?? [])
     list.add({ kind: 'definition', choice: {}, result: 'not-run', ...part })
 }
 
 /** Input that can only give risks must not end a campaign. @throws the error itself for any other input */
-export function reasonOfError(workload: Workload, name: string, error: unknown): string {
-  const unstated = unstatedOf(workload.facts!.conditions, { variant: name })
+export function reasonOfError(workload: ServiceWorkload, name: string, error: unknown): string {
+  const unstated = unstatedOf(workload.facts.conditions, { variant: name })
   if (countsAs({ result: 'unknown', unstated }) === 'unknown') throw error
   return masked(isError(error) ? error.message : String(error))
 }
 
-export const whyUnusable = (workload: Workload, name: string, isBrief = false): Promise<string | undefined> =>
+export const whyUnusable = (workload: SimulatedService, name: string, isBrief = false): Promise<string | undefined> =>
   whyDropped(workload, name, isBrief).catch((error: unknown) => reasonOfError(workload, name, error))
 
 interface ChosenUpdates {
@@ -96,32 +96,32 @@ export interface ExperimentInputs extends ChosenUpdates {
   readonly others: readonly string[]
 }
 
-const inputs = new WeakMap<Workload, ExperimentInputs>()
+const inputs = new WeakMap<SimulatedService, ExperimentInputs>()
 
-export async function experimentInputs(workload: Workload): Promise<ExperimentInputs> {
+export async function experimentInputs(workload: SimulatedService): Promise<ExperimentInputs> {
   if (inputs.has(workload)) return inputs.get(workload)!
   const names = await variantsOf(workload)
   const whyNot: WhyNot = (name, isBrief) => whyUnusable(workload, name, isBrief)
   const { mixed, dropped, inapplicable } = await acceptedMix(
     names.filter(canBeMixed),
     whyNot,
-    workload.facts?.smallInput !== undefined,
+    workload.facts.smallInput !== undefined,
   )
   const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct')) === undefined
   const single = hasDistinct ? 'distinct' : undefined
-  const needsSingle = single !== mixed && workload.variants!.hidesLosses!(mixed, single)
+  const needsSingle = single !== mixed && workload.variants!.hidesLosses(mixed, single)
   // A service that rejects the many steps of a lasting entity may still accept the variant alone.
   const isUsed = (name: string): boolean =>
     (needsSingle && name === single) || partsOfVariant(mixed ?? '').includes(name)
   const others = names.filter(name => !isUsed(name) && !(name in inapplicable) && workload.variants!.workload(name))
   // If the mixed input shows that each step adds to its entity, updates would test nothing new.
-  const candidates = (workload.variants?.updates?.() ?? []).filter(
+  const candidates = (workload.variants?.updates() ?? []).filter(
     one => !isUsed(one.shared) || (one.isKeyed && needsSingle),
   )
   const chosen = await chooseUpdates(workload, candidates, whyNot)
-  const stated = chosen.updates.filter(name => !givesOnlyRisks(workload.facts!.conditions, name))
+  const stated = chosen.updates.filter(name => !givesOnlyRisks(workload.facts.conditions, name))
   // Only the input of the definition gets the user's check.
-  const all = [...new Set([...(workload.facts?.hasCheck ? [undefined] : []), ...(needsSingle ? [single] : []), mixed])]
+  const all = [...new Set([...(workload.facts.hasCheck ? [undefined] : []), ...(needsSingle ? [single] : []), mixed])]
   inputs.set(workload, {
     ...chosen,
     mixed,
@@ -133,11 +133,11 @@ export async function experimentInputs(workload: Workload): Promise<ExperimentIn
 }
 
 export async function chooseUpdates(
-  workload: Workload,
+  workload: ServiceWorkload,
   candidates: readonly UpdatesCandidate[],
   whyNot: WhyNot,
 ): Promise<ChosenUpdates> {
-  const { statedUpdates = [] } = workload.facts!.conditions
+  const { statedUpdates = [] } = workload.facts.conditions
   const chosen = { updates: [] as string[], unstatedUpdates: [] as string[], dropped: {} as Record<string, string> }
   const why: WhyNot = async (name, isBrief) =>
     workload.variants?.workload(name) ? whyNot(name, isBrief) : 'no input that may be varied has an id in this field'
@@ -169,7 +169,7 @@ export async function chooseUpdates(
  * Returns the mixed input without its entities, if it has both entities and other values. A service that retries spends
  * a whole outage on the steps of entities, so no record with another value would ever meet an error.
  */
-export async function valuesAlone(workload: Workload): Promise<readonly string[]> {
+export async function valuesAlone(workload: SimulatedService): Promise<readonly string[]> {
   const { mixed } = await experimentInputs(workload)
   const values = mixed === undefined ? [] : partsOfVariant(mixed).filter(part => !sharesEntities(part))
   const name = mixedName(values)
@@ -212,13 +212,18 @@ export async function acceptedMix(names: readonly string[], whyNot: WhyNot, isBr
 }
 
 /** @param name what the user has asked for. @throws TrialError('config') if its trials would prove nothing */
-export async function checkVariant(workload: Workload, name: string | undefined): Promise<void> {
+export async function checkVariant(workload: SimulatedService, name: string | undefined): Promise<void> {
   const why = name && workload.variants && (await whyDropped(workload, name))
   if (why !== undefined) throw unusableVariant(workload, name!, why, await variantsOf(workload))
 }
 
 /** @param names all variants of the service */
-export function unusableVariant(workload: Workload, name: string, why: string, names: readonly string[]): TrialError {
+export function unusableVariant(
+  workload: ServiceWorkload,
+  name: string,
+  why: string,
+  names: readonly string[],
+): TrialError {
   const others = names
     .map(other => (workload.variants!.workload(other) === undefined ? mixedName([other]) : other))
     .filter(other => other !== name)

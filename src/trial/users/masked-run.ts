@@ -6,6 +6,7 @@ import type { Plan } from '../../plan/plan.ts'
 import type { RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
+import { isAsync } from '../../config/workload-kind.ts'
 
 export async function runMasked<Options extends RunOptions>(
   plan: Plan,
@@ -14,7 +15,7 @@ export async function runMasked<Options extends RunOptions>(
   run: (options: Options) => Promise<TrialResult>,
 ): Promise<TrialResult> {
   // Only users' code reads files.
-  if (workload.isAsync !== true) return run(options)
+  if (!isAsync(workload)) return run(options)
   forgetOldCredentials()
   return withMaskedErrors(plan, workload, async () => {
     const result = await run({ ...options, observers: (options.observers ?? []).map(maskedObserver) })

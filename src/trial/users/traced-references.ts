@@ -10,6 +10,7 @@ import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import type { RunningTrial, RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { controlRuns } from './control-runs.ts'
+import { isSimulatedService } from '../../config/workload-kind.ts'
 
 type Run = (
   plan: Plan,
@@ -38,7 +39,7 @@ export async function traceFurtherRuns(
     const { history } = await run(plan, workload, continued.given, { trace })
     onContinued({ history: masked(history), trace, addedSteps: continued.addedSteps })
   }
-  if (references === undefined) return
+  if (references === undefined || !isSimulatedService(workload)) return
   const runs = controlRuns(plan, workload, async (other, given) => {
     const trace = new ColumnarTrace()
     const reference = await run(other, workload, given, { trace })
@@ -47,7 +48,7 @@ export async function traceFurtherRuns(
     return reference
   })
   try {
-    await workload.repeatSerially?.(continued?.run ?? finished, continued ? continuedRuns(runs, continued) : runs)
+    await workload.repeatSerially(continued?.run ?? finished, continued ? continuedRuns(runs, continued) : runs)
   } catch (error) {
     // The failure is certain, and must get its report also if the service cannot run serially.
     if (!(error instanceof TrialError)) throw error

@@ -6,6 +6,7 @@ import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { amountText, writtenAmount } from '../../plan/conditions/units.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { TrialResult } from '../trial-result.ts'
+import { isService } from '../../config/workload-kind.ts'
 
 export const reducedConditionsOf = ({ results }: Pick<TrialResult, 'results'>): Conditions =>
   results.find(one => one.reducedConditions !== undefined)?.reducedConditions ?? {}
@@ -15,12 +16,13 @@ export function unmetConditions(
   workload: Workload,
   result: Pick<TrialResult, 'faults' | 'results'>,
 ): ConditionName[] {
+  if (!isService(workload)) return []
   const { facts } = inVariant(workload, plan.variant)
   const unmet: ConditionName[] = []
   let applied = plan
   for (const condition of CATALOGUE) {
     const value = plan.conditions?.[condition.name]
-    if (value === undefined || facts === undefined) continue
+    if (value === undefined) continue
     const before = applied.faults.length
     applied = condition.apply?.(applied, value, facts) ?? applied
     const added = applied.faults.slice(before)

@@ -27,6 +27,7 @@ import type { Nemesis } from '../../nemesis/nemesis.ts'
 import { FIRST_NEMESIS_ID, type NemesisPlan } from '../../plan/nemesis-plan.ts'
 import type { Timer } from '../../simulator/api/env.ts'
 import { NemesisTargets } from './nemesis-targets.ts'
+import { asUserWorkload } from '../../../workloads/kinds.ts'
 
 /** The fault phase waits at most this long for the function to return, so that a short plan does not cut it off. */
 const OVERTIME_MS = 20_000
@@ -71,7 +72,7 @@ export class UserNemesis {
   /** @throws TrialError('config') if the workload has no such function */
   constructor(trial: Trial, nemesis: Nemesis, plan: NemesisPlan) {
     const { workload, world } = trial
-    const script = workload.definition?.nemesis
+    const script = workload.kind === 'script' ? workload.definition.nemesis : undefined
     if (script === undefined)
       throw new TrialError(
         'config',
@@ -81,7 +82,7 @@ export class UserNemesis {
     this.trial = trial
     this.nemesis = nemesis
     this.plan = plan
-    this.targets = new NemesisTargets(trial.plan, trial.view, workload.userCode?.hosts ?? {})
+    this.targets = new NemesisTargets(trial.plan, trial.view, asUserWorkload(workload)?.userCode.hosts ?? {})
     this.overtimeUs = OVERTIME_MS * plan.millisecondUs
     this.stopsAt = world.now + trial.plan.timing.chaosUs
     const started = new Promise<void>(start => this.turnAfter(0, start))

@@ -90,7 +90,7 @@ function fingerprint(changed: Record<string, string>, env = {}) {
     writeFileSync(join(folder, path), text)
   }
   const serviceDefinition = { entry: join(folder, 'src/main.ts'), postgres: { migrations: './db' }, env }
-  const service = { name: 'billing', serviceDefinition, userCode: { folder } } as unknown as Workload
+  const service = { kind: 'service', name: 'billing', serviceDefinition, userCode: { folder } } as unknown as Workload
   return fingerprintOf(join(folder, 'trial.config.ts'), [service])
 }
 

@@ -6,6 +6,7 @@ import { checkedProperties } from '../../../src/campaign/checked-properties.ts'
 import { bank } from '../../../workloads/bank.ts'
 import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { emptyFolder, removeFolders, trial } from '../run-cli.ts'
+import { defineService } from '../../../src/index.ts'
 
 afterAll(removeFolders)
 
@@ -39,5 +40,5 @@ it('claims the property of a workload only if its checkers run', () => {
   expect([...checkedProperties(BUILT_IN_WORKLOADS).values()]).toEqual(BUILT_IN_WORKLOADS.map(one => one.property))
   expect(checkedProperties([bank], ['kafka-log']).get('bank')).toBe('limited to the checkers kafka-log')
   expect(checkedProperties([bank], []).get('bank')).toMatch(/^nothing/)
-  expect(checkedProperties([{ ...bank, isService: true }]).size).toBe(0)
+  expect(checkedProperties([defineService({ name: 'shop', command: ['shop'] })]).size).toBe(0)
 })

@@ -21,6 +21,7 @@ function plansWith(
 ): readonly Plan[] {
   const own = database === undefined ? { services } : { services, database }
   const workload = {
+    kind: PLAIN.kind,
     name: 'services',
     draw: (shape: WorkloadShape) => PLAIN.draw(shape).map((draft): WorkloadDraft => ({ ...draft, ...own })),
   }
@@ -121,6 +122,7 @@ describe('faults aimed at services', () => {
     for (const [index, plan] of plansWith([], 30).entries()) {
       const { name: _, ...workload } = PLAIN
       const own = generatePlan(`services-${index}`, DEFAULT_GENERATE_OPTIONS, {
+        kind: workload.kind,
         name: 'services',
         draw: shape => workload.draw(shape),
       })

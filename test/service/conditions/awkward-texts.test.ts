@@ -5,6 +5,7 @@ import { withFreeTexts } from '../../../src/service/definition/feeds/free-texts.
 import { LONG } from '../../long.ts'
 import { collector } from './collector.ts'
 import { runUnder } from './run-under.ts'
+import { ofService } from '../../workloads/of-kind.ts'
 
 const accept = (): void => {}
 
@@ -23,9 +24,9 @@ it('sends no text that the schema refuses', () => {
 })
 
 it('is probed beside other conditions, and only for input with a free text', () => {
-  const [plain, worded] = [collector('none', { feeds: [{ name: 'events' }] }), collector('none')].map(({ facts }) =>
-    planConditions(facts, { points: [] }, { runtime: 'entry', faults: [] }),
-  )
+  const [plain, worded] = [collector('none', { feeds: [{ name: 'events' }] }), collector('none')]
+    .map(ofService)
+    .map(({ facts }) => planConditions(facts, { points: [] }, { runtime: 'entry', faults: [] }))
   const isProbed = ({ probes } = plain!) => probes.some(({ conditions }) => 'awkwardTexts' in conditions)
   expect([isProbed(plain), isProbed(worded), 'awkwardTexts' in worded!.required]).toEqual([false, true, false])
   expect(worded!.probes).toHaveLength(plain!.probes.length)

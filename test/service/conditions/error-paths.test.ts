@@ -13,6 +13,7 @@ import { reportOf } from '../../reports/planted-mistakes.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { applyConditions } from '../../../src/plan/conditions/apply-conditions.ts'
 import { withBrokenValues } from '../../../src/service/definition/feeds/broken-records.ts'
+import { ofService, ofSimulated } from '../../workloads/of-kind.ts'
 
 const FEED = { name: 'orders', value: (id: number) => ({ id }) }
 const SINKS = { 'topic retry': { role: 'bookkeeping' }, 'topic dead': { role: 'dead-letter' } } as const
@@ -58,7 +59,7 @@ it.each([
 it('finds a lost dead letter of a slow service, which reads the broken records after the faults', LONG, async () => {
   const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'retrier' }
   const options = { generate, shrinkBudget: 0, verifyEvery: 0 }
-  const runs = new ProbeRuns('a', options, retrier('unawaited dead'), { checkOptions: options })
+  const runs = new ProbeRuns('a', options, ofSimulated(retrier('unawaited dead')), { checkOptions: options })
   const choice = { scenario: [], conditions: { brokenRecords: 1, latency: 1_000 } }
   const { result } = await runs.simulate({ choice, draw: 0 })
   const point = 'before Produce dead'
@@ -77,7 +78,7 @@ it.each([
   ['compacted', { configs: { 'cleanup.policy': 'compact' } }, [['tombstone'], ['empty']]],
   ['captured', { value: (id: number) => ({ payload: { op: 'c', after: { id } } }) }, [['tombstone'], ['empty']]],
 ] as const)('lists the kinds of broken record that fail in %s input', async (_, feed, expected) => {
-  const { input } = retrier('none', { feeds: [{ ...FEED, ...feed }] }).facts!
+  const { input } = ofService(retrier('none', { feeds: [{ ...FEED, ...feed }] })).facts
   const risk = { choice: { conditions: { brokenRecords: 1 } }, draw: 0, anomaly: 'no-progress' }
   const risks = await byBrokenKinds(risk, input, async ({ choice }) => ({
     anomalies: ['empty', 'tombstone'].includes(kindOfValue(choice.conditions!.brokenRecords!)!) ? ['no-progress'] : [],
@@ -87,7 +88,7 @@ it.each([
 })
 
 it.each(['brokenRecords', 'brokenRecords=other-shape'])('sends every other shape with %s', text => {
-  const workload = retrier('none')
+  const workload = ofService(retrier('none'))
   const plan = generatePlan(
     'a',
     { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, conditions: conditionsOf(text) },

@@ -13,12 +13,13 @@ import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { collector, EVENTS } from './collector.ts'
+import { ofService } from '../../workloads/of-kind.ts'
 
 const keptFor = (ms: number) => ({ feeds: [{ ...EVENTS, configs: { 'retention.ms': `${ms}` } }] })
 
 function casesOf(options: Partial<ServiceOptions>, tokenLifetimesMs: readonly number[] = []) {
   const baseline = { points: [], tokenLifetimesMs }
-  const plan = planConditions(collector('none', options).facts, baseline, { runtime: 'entry', faults: [] })
+  const plan = planConditions(ofService(collector('none', options)).facts, baseline, { runtime: 'entry', faults: [] })
   return { probes: plan.probes.map(one => one.conditions), required: plan.withinBounds.map(one => one.conditions) }
 }
 

@@ -14,6 +14,7 @@ import { defineService } from '../../../src/service/hosting/workload/define-serv
 import { LONG, NIGHTLY } from '../../long.ts'
 import { reducedConditionsOf } from '../../../src/trial/users/unmet-conditions.ts'
 import { runUnder } from './run-under.ts'
+import { ofService } from '../../workloads/of-kind.ts'
 
 type Options = Partial<ServiceOptions>
 
@@ -136,7 +137,7 @@ it('lengthens a free text, and adds a field only without a schema', () => {
 it.each([{}, { key: (id: number) => `user-${id % 7}` }, { key: (id: number) => `order-${id}` }])(
   'keeps each key in one partition with rising ids, also in a shrunk plan (%#)',
   keys => {
-    const workload = sessions('none', { feeds: [{ ...FEED, ...keys }], records: [30, 30] })
+    const workload = ofService(sessions('none', { feeds: [{ ...FEED, ...keys }], records: [30, 30] }))
     const whole = generatePlan('1', { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name }, workload)
     const conditions = { fullBatches: 5, keyBursts: 6, backlog: 70, recordSize: 2_000 }
     for (const kept of [0, 1, 30]) {
@@ -144,7 +145,7 @@ it.each([{}, { key: (id: number) => `user-${id % 7}` }, { key: (id: number) => `
       const operations = whole.operations.filter(one => !dropped.has(one))
       const records = new AddedRecords(
         applyConditions({ ...whole, operations, conditions }, workload.facts),
-        workload.facts!,
+        workload.facts,
       )
       expect(records.given.filter(({ at }) => at === 0).length).toBeGreaterThanOrEqual(kept && 70)
       const keyed = records.given.filter(send => records.keyOf(send) !== undefined)

@@ -8,6 +8,7 @@ import { defineService } from '../../../src/service/hosting/workload/define-serv
 import { LONG, NIGHTLY } from '../../long.ts'
 import { reducedConditionsOf } from '../../../src/trial/users/unmet-conditions.ts'
 import { runUnder } from './run-under.ts'
+import { ofService } from '../../workloads/of-kind.ts'
 
 const SHAPE: Conditions = { transactionMarkers: 1, offsetGaps: 1, logStartOffset: 1 }
 const CALLED = { requests: [{ method: 'POST', path: '/pay' }] } as const
@@ -75,7 +76,7 @@ it('does not count a rewind if no group has committed', NIGHTLY, async () => {
 
 it('repeats the input of a service that only writes to topics if its definition asks for that', () => {
   const isTried = (more: Partial<ServiceOptions>): boolean =>
-    conditionNamed('repeatedEvents').whyNot!(service('', more).facts!) === undefined
+    conditionNamed('repeatedEvents').whyNot!(ofService(service('', more)).facts) === undefined
   const sinks = { 'topic receipts': {} }
   expect([{}, { sinks }, { sinks, conditions: { repeatedEvents: true } }].map(isTried)).toEqual([true, false, true])
 })

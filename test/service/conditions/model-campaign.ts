@@ -20,6 +20,8 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { type Model, verdictOf } from '../verdict/model-service.ts'
 import { wholeVerdict } from '../verdict/whole-verdict.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import { NO_VARIANTS, ofSimulated } from '../../workloads/of-kind.ts'
+import type { SimulatedService, SimulatedVariants } from '../../../workloads/kinds.ts'
 
 const CALL = { ...pointOfName('before POST /charges'), scope: 'http://bank.test', failureResponses: [] }
 const POINTS = [CALL, pointOfName('before OffsetCommit')].map(point => ({ ...point, count: 1, messages: 1 }))
@@ -34,13 +36,13 @@ export interface ModelCampaign {
 }
 
 /** Gives the workload the injection points and variants that a baseline would show. */
-function withoutBaselines(defined: Workload): Workload {
-  const known = new Map<string | undefined, Workload | undefined>()
+function withoutBaselines(workload: Workload): SimulatedService {
+  const defined = ofSimulated(workload)
+  const known = new Map<string | undefined, SimulatedService | undefined>()
   const injectionPoints = async () => ({ points: POINTS, commitsByTimer: false })
-  const variants: Workload['variants'] = defined.variants && {
+  const variants: SimulatedVariants | undefined = defined.variants && {
+    ...NO_VARIANTS,
     names: () => ['large-amounts'],
-    whyDropped: async () => undefined,
-    hidesLosses: () => false,
     workload(name) {
       const own = defined.variants!.workload(name)
       if (!known.has(name)) known.set(name, own && { ...own, injectionPoints, variants: variants! })

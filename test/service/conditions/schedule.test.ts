@@ -76,7 +76,7 @@ describe('the schedule', () => {
     [{ beyondBudget: true }, false],
   ] as const)('with %j adds conditions: %s', (more, isScheduled) => {
     const options = { generate: optionsWith(more), shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
-    expect(hasConditionSchedule(options, counter)).toBe(isScheduled)
+    expect(hasConditionSchedule(options)).toBe(isScheduled)
   })
 })
 

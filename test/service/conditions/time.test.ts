@@ -10,6 +10,7 @@ import { defineService } from '../../../src/service/hosting/workload/define-serv
 import { ProbeRuns } from '../../../src/campaign/subjects/simulation/probe-runs.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from './run-under.ts'
+import { ofSimulated } from '../../workloads/of-kind.ts'
 
 const reading = (id: number) => ({ id, measuredAt: '2026-01-01T00:00:00Z' })
 const FEED = { name: 'readings', key: (id: number) => `${id % 4}`, value: reading }
@@ -64,7 +65,7 @@ for (const [conditions, mistake, anomaly, options, tier] of [
 
 it('a risk under clockSkew names the one instance whose clock must be ahead', NIGHTLY, async () => {
   const options = { generate: { ...DEFAULT_GENERATE_OPTIONS, workload: 'meter' }, shrinkBudget: 0, verifyEvery: 0 }
-  const runs = new ProbeRuns('1', options, meter('clock', TABLE), { checkOptions: { shrinkBudget: 0 } })
+  const runs = new ProbeRuns('1', options, ofSimulated(meter('clock', TABLE)), { checkOptions: { shrinkBudget: 0 } })
   const probe = { choice: { conditions: { clockSkew: MINUTE }, scenario: [] }, draw: 0 }
   expect((await runs.run(probe)).anomalies).toEqual(['wrong-state'])
   const { wrongClocks } = await runs.riskOf({ ...probe, anomaly: 'wrong-state' })

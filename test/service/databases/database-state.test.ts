@@ -19,6 +19,7 @@ import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { createDatabase, Sessions } from './postgres/sessions.ts'
+import { ofService } from '../../workloads/of-kind.ts'
 
 const schemaWith = (key: string): string => `
   create table payments (id ${key}, payment int unique, stored_at timestamp default current_timestamp);
@@ -224,9 +225,9 @@ describe('the writes, errors and rows', LONG, () => {
 })
 
 it.for(['postgres', 'mysql', 'mongodb'] as const)('migrations of %s see the time of a recording', LONG, async store => {
-  const workload = service(store, {})
+  const workload = ofService(service(store, {}))
   const dateWith = async (migratedAtMs: number | undefined): Promise<string> => {
-    const prepared = { ...workload, prepare: () => workload.prepare!(migratedAtMs) }
+    const prepared = { ...workload, prepare: () => workload.prepare(migratedAtMs) }
     const { outside } = await runControl(baselinePlan(workload, 1), prepared)
     return String(databaseRows(outside).at(-1)!.row!['since']).slice(0, 10)
   }

@@ -9,6 +9,7 @@ import { defineService } from '../../../src/service/hosting/workload/define-serv
 import { missedSinks, requiredSinks } from '../../../src/service/verdict/baseline/required-sinks.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { stepIn as record } from './model-service.ts'
+import { ofService } from '../../workloads/of-kind.ts'
 
 const SEEN = 'table seen'
 const OK = 'topic confirmed'
@@ -105,7 +106,7 @@ describe('a service with a table of processed events', LONG, () => {
     ])
     expect(sinkCountsOf(results)).toMatchObject(counts(2))
 
-    const runs = vi.spyOn(workload, 'prepare')
+    const runs = vi.spyOn(ofService(workload), 'prepare')
     const faults = [{ ...plan.faults[0]!, when: { at: 1_000_000 } }]
     const early = await runTrial({ ...plan, faults }, workload)
     expect(early.verdict).toBe('valid')

@@ -12,11 +12,11 @@ import { serviceVerdict } from '../../../src/service/verdict/service-verdict.ts'
 import { withCommandVariants } from '../../../src/service/hosting/workload/variant-workloads.ts'
 import { countsAs } from '../../../src/plan/conditions/run-list.ts'
 import { unstatedOf } from '../../../src/plan/conditions/unstated.ts'
-import type { Workload } from '../../../workloads/contract.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
 import { STRICT } from '../../checkers/history-fixture.ts'
 import { type Delivery, idOf, type Model, runModel } from './model-service.ts'
+import type { CommandWorkload } from '../../../workloads/kinds.ts'
 
 const CONTEXT = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {}, facts: { conditions: {} } }
 
@@ -49,9 +49,9 @@ export async function wholeVerdict(
   let varied: VariedService | undefined
   const plain = withCommandVariants(definition, service => {
     varied = service
-    const check: Workload['check'] = (history, context) =>
+    const check: CommandWorkload['check'] = (history, context) =>
       serviceVerdict(definition, { history, facts: context.facts, outside }, context, programs)
-    return { name: definition.name, check } as Workload
+    return { name: definition.name, check } as CommandWorkload
   })
   const workload = variant === undefined ? plain : plain.variants!.workload(variant)!
   const comparison = (await compareRun(definition, trial, runs))!

@@ -82,7 +82,7 @@ describe('a duplicate by KAFKA-14359', () => {
     return { checker: 'own', verdict: 'valid', findings: [], counts: {}, ...change }
   }
   /** The check says `first` of the original run, and `later` of the runs with a fix. */
-  function checked(first: Partial<CheckResult>, later: Partial<CheckResult>): Workload {
+  function checked(first: Partial<CheckResult>, later: Partial<CheckResult>) {
     let runs = 0
     return { ...plain, check: () => result(++runs === 1 ? first : later) }
   }
@@ -102,9 +102,10 @@ describe('a duplicate by KAFKA-14359', () => {
     const duplicate = (await runTrial(plan, plain)).findings.find(({ anomaly }) => anomaly === 'duplicate')!
     const other: Finding = { ...duplicate, checker: 'own', anomaly: 'lost-write', key: 'other-0' }
     const original = (await runTrial(plan, plain)).history.length
-    const workload: Workload = {
+    const workload = {
       ...plain,
-      check: history => result(history.length === original ? {} : { verdict: 'invalid', findings: [other] }),
+      check: (history: readonly unknown[]) =>
+        result(history.length === original ? {} : { verdict: 'invalid', findings: [other] }),
     }
     const { result: first, failure } = await checkPlan(plan, workload, { shrinkBudget: 0 })
     expect([statuses(first, 'duplicate'), first.violationWithFix?.anomaly]).toEqual([[FIX], 'lost-write'])

@@ -7,13 +7,13 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { produceConsume } from '../../../workloads/produce-consume.ts'
+import { defineWorkload } from '../../../src/index.ts'
+import { ofScript } from '../../workloads/of-kind.ts'
 
 it.each([true, false])('with a backend that is deterministic: %s, only that one runs again', async isDeterministic => {
   const seen: boolean[] = []
   const workload: Workload = {
-    ...produceConsume,
-    isAsync: true,
+    ...ofScript(defineWorkload({ name: 'idle', records: [1, 2], clients: { async idle() {} } })),
     async compare({ facts, outside }, runs) {
       seen.push(facts.isOnlyRun === true, (await runs.again(new Map())).outside === outside)
     },

@@ -12,6 +12,7 @@ import { RunCosts } from '../../../src/campaign/subjects/process/run-costs.ts'
 import type { RunRequest } from '../../../src/campaign/subjects/process/sweep-failures.ts'
 import { recordMsOf } from '../../../src/trial/process/throughput.ts'
 import { RunList } from '../../../src/plan/conditions/run-list.ts'
+import { ofCommand } from '../../workloads/of-kind.ts'
 
 it.each([
   ['works slowly', [0, 0, 0], [1_000, 2_000, 3_000], 1_000],
@@ -29,15 +30,15 @@ it.each([
 )
 
 function sweepOf({ recordMs = 0, timeMs = 0, skipsRisks = false, conditions = {} }) {
-  const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }], conditions })
+  const workload = ofCommand(defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }], conditions }))
   const baseline = { points: [], recordMs }
   const faults = BASIC_FAULTS
   const runs = [] as RunRequest['conditions'][]
   const warn = vi.fn()
-  const service = { definition: commandOf(workload)!.definition, facts: workload.facts, baseline, faults, instances: 1 }
+  const service = { definition: commandOf(workload).definition, facts: workload.facts, baseline, faults, instances: 1 }
   const sweep = new SweepConditions(service as never, { faults, skipsRisks, warn } as never, {
     scheduler: new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs }),
-    list: new RunList(workload.facts!.conditions),
+    list: new RunList(workload.facts.conditions),
     costs: new RunCosts(baseline),
     async start(request) {
       runs.push(request.conditions)

@@ -21,6 +21,7 @@ import { runTrials } from '../../../src/api/vitest/index.ts'
 import { LONG, oneIn } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
 import { traceRun } from '../../../src/replay/failure-report.ts'
+import { ofUser } from '../of-kind.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -172,8 +173,10 @@ describe('a definition', () => {
 
   it('gets a warning for each other field or option without an effect', () => {
     const more = { owner: 'us', checkers: [{ name: 'set', model: 'set' }] }
-    expect(define(more)().given?.warnings).toEqual(["'owner'", 'model'].map(one => expect.stringContaining(one)))
-    expect(define({})().given?.warnings).toBeUndefined()
+    expect(ofUser(define(more)()).given?.warnings).toEqual(
+      ["'owner'", 'model'].map(one => expect.stringContaining(one)),
+    )
+    expect(ofUser(define({})()).given?.warnings).toBeUndefined()
   })
 
   it('has no input topics and no producers with `topics: []`, and both by default', () => {

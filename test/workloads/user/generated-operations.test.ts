@@ -10,6 +10,7 @@ import { counterexampleOf } from '../../../src/replay/counterexample.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { invocationOf } from '../../../workloads/user/operations/generate.ts'
 import { LONG, oneIn } from '../../long.ts'
+import { ofUser } from '../of-kind.ts'
 
 const define = (more: Partial<GeneratorDefinition>) =>
   defineWorkload({
@@ -98,7 +99,7 @@ it('checks the final read of every client with the checker set', async () => {
 
 it('lists the final operations in a counterexample', async () => {
   const { failure, history } = await run({ operations: [1, 1], check: () => false })
-  const { input } = counterexampleOf(failure!.plan, define({}).input, failure!.finding, history)!
+  const { input } = counterexampleOf(failure!.plan, ofUser(define({})).input, failure!.finding, history)!
   expect(input).toEqual([expect.stringContaining('add'), expect.stringContaining('read')])
 })
 

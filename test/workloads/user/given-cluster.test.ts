@@ -25,6 +25,7 @@ import { type Files, folderWith } from '../../formats/cluster/cluster-files.ts'
 import { broker, combined, described } from '../../formats/cluster/server-files.ts'
 import { itScaled, NIGHTLY, variants } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
+import { ofCommand, ofScript, ofUser } from '../of-kind.ts'
 
 const entry = '../../released/f946f5e9/project/service.cjs'
 
@@ -95,7 +96,7 @@ itScaled('every plan of a workload has its cluster', 100, count => {
 it('the trials and the baseline of a service have its cluster, with `entry` and `command`', () => {
   const common = { name: 'shop', cluster: clusterOf(SHOP), feeds: TOPICS }
   const simulated = defineService({ ...common, entry })
-  const real = commandOf(defineService({ ...common, command: ['node', entry] }))!
+  const real = commandOf(ofCommand(defineService({ ...common, command: ['node', entry] })))
   const shape = { seed: 'a', feeds: TOPICS, instances: 1, experiments: 1 }
   const plans = [...plansOf(simulated, 2), ...plansOf(simulated, 2, { exotic: true }), baselinePlan(simulated, 3)]
   for (const plan of [...plans, processPlan(real, shape).plan]) expectShop(plan)
@@ -113,7 +114,8 @@ it('a service is not fed with acks=0, which would leave nothing to check', () =>
 })
 
 it('doubts become warnings', () => {
-  const warningsWith = (facts: object) => settingWarnings(workloadWith({ cluster: clusterOf(SHOP, facts) }).given, 0)
+  const warningsWith = (facts: object) =>
+    settingWarnings(ofUser(workloadWith({ cluster: clusterOf(SHOP, facts) })).given, 0)
   expect(warningsWith({})).toEqual([expect.stringContaining('cluster.racks')])
   expect(warningsWith({ zones: 3 })).toEqual([])
 })
@@ -121,7 +123,7 @@ it('doubts become warnings', () => {
 it('workers notice that a file of the cluster differs', () => {
   const folder = folderWith({ 'trial.config.ts': '' })
   const [one, other] = [1, 2].map(minIsr => {
-    const workload = workloadWith({ cluster: clusterOf({ a: combined(1, `min.insync.replicas=${minIsr}`) }) })
+    const workload = ofScript(workloadWith({ cluster: clusterOf({ a: combined(1, `min.insync.replicas=${minIsr}`) }) }))
     const definition = { ...workload.definition!, cluster: [] }
     return fingerprintOf(join(folder, 'trial.config.ts'), [{ ...workload, definition }])
   })

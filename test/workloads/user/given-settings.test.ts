@@ -22,6 +22,7 @@ import { notesOf } from '../../../src/trial/users/notes.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { itScaled, LONG } from '../../long.ts'
+import { ofCommand, ofUser } from '../of-kind.ts'
 
 const MIN_ISR = 'min.insync.replicas'
 const UNCLEAN = 'unclean.leader.election.enable'
@@ -90,7 +91,7 @@ it.each([1, 4])('the topics of services have %i replicas as given, with `entry` 
     { name: 'orders', replicationFactor: replicas, configs: { [MIN_ISR]: `${replicas}`, [UNCLEAN]: 'true' } },
   ]
   const simulated = serviceWith({ entry, feeds })
-  const real = serviceWith({ command: ['node', entry], feeds }).command as CommandService
+  const real = ofCommand(serviceWith({ command: ['node', entry], feeds })).command as CommandService
   const session = processPlan(real, { seed: 'a', feeds, instances: 1, experiments: 1 })
   for (const plan of [...plansOf(simulated, 2), baselinePlan(simulated, 3), session.plan]) {
     expect(durabilityOf(plan)).toEqual([replicas, replicas, true])
@@ -112,7 +113,7 @@ it.each<Partial<WorkloadDefinition>>([
   { topics: [{ name: 'a', configs: { [MIN_ISR]: '2' } }] },
   { brokerConfig: { [MIN_ISR]: '2', 'default.replication.factor': '3', 'offsets.topic.replication.factor': '3' } },
 ])('too few brokers limit the replicas with a warning, and min.insync.replicas stays: %j', fields => {
-  const workload = workloadWith(fields)
+  const workload = ofUser(workloadWith(fields))
   const [plan] = plansOf(workload, 1, { brokers: 1 })
   expect(durabilityOf(plan!).slice(0, 2)).toEqual([1, 2])
   expect([brokersOf(plan!.cluster).length, plan!.cluster.server.offsetsTopicReplicationFactor]).toEqual([1, 1])
@@ -120,11 +121,13 @@ it.each<Partial<WorkloadDefinition>>([
 })
 
 it('a topic has the settings of both `feeds` and `writes`, and `feeds` wins with a warning', () => {
-  const service = serviceWith({
-    entry,
-    feeds: [{ name: 'a', configs: { [UNCLEAN]: 'true' } }],
-    writes: [{ name: 'a', replicationFactor: 2, configs: { [MIN_ISR]: '1', [UNCLEAN]: 'false' } }],
-  })
+  const service = ofUser(
+    serviceWith({
+      entry,
+      feeds: [{ name: 'a', configs: { [UNCLEAN]: 'true' } }],
+      writes: [{ name: 'a', replicationFactor: 2, configs: { [MIN_ISR]: '1', [UNCLEAN]: 'false' } }],
+    }),
+  )
   expect(durabilityOf(plansOf(service, 1)[0]!)).toEqual([2, 1, true])
   expect(settingWarnings(service.given, 0)).toHaveLength(1)
 })

@@ -109,7 +109,7 @@ describe('a config file', () => {
     expect(await refusal('function.ts', 'export default () => ({})')).toMatch(/exports a function, .*call the function/)
     expect(await refusal('list.ts', 'export default []')).toMatch(/exports \[\], which is no object/)
     expect(await refusal('later.ts', 'export default Promise.resolve({ seeds: 5 })')).toMatch(/unknown field 'seeds'/)
-    const whole = "{ name: 'bank', draw() {}, client() {}, drain() {} }"
+    const whole = "{ kind: 'script', name: 'bank', draw() {}, client() {}, drain() {} }"
     expect(await refusal('bank.ts', `export default { workloads: [${whole}] }`)).toMatch(
       /second workload called 'bank'/,
     )

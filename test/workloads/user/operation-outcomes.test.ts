@@ -39,7 +39,7 @@ const register = (beforeWrite: (value: number) => void, more: Partial<GeneratorD
 type Register = ReturnType<typeof register>
 
 function planOf(workload: Register): Plan {
-  const families = workload.definition?.nemesis ? (['crash'] as const) : []
+  const families = workload.kind === 'script' && workload.definition.nemesis ? (['crash'] as const) : []
   const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families, chaosMs: 500, brokers: 1 }, workload)
   return { ...plan, choices: { mode: 'explicit', fired: [] } }
 }

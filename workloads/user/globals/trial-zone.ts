@@ -1,6 +1,7 @@
 /** Gives the time zone of a service to the functions of its definition: checks, stubs and generators. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { isThreadBorrowed } from '../../../src/base/runtime/borrowed-thread.ts'
+import { isService } from '../../../src/config/workload-kind.ts'
 import { withFixedLocale } from '../../../src/simulator/api/node/locale.ts'
 import { TimeZone, ZONE_SOURCES } from '../../../src/simulator/api/node/time-zone.ts'
 import type { Workload } from '../../contract.ts'
@@ -15,10 +16,12 @@ let users = 0
 
 ZONE_SOURCES.trial = () => ZONE_IN_TEST.getStore() ?? zoneOfThread
 
-/** Runs a part of a trial with the default locale, and with the workload's time zone if it has one. */
-export function inRegionOf<T>({ timeZone }: Pick<Workload, 'timeZone'>, run: () => Promise<T>): Promise<T> {
-  if (timeZone === undefined) return withFixedLocale(run)
-  const zone = TimeZone.of(timeZone)
+/** Runs a part of a trial with the default locale, and with the time zone of a service. */
+export const inRegionOf = <T>(workload: Workload, run: () => Promise<T>): Promise<T> =>
+  isService(workload) ? inTimeZone(workload.timeZone, run) : withFixedLocale(run)
+
+export function inTimeZone<T>(name: string, run: () => Promise<T>): Promise<T> {
+  const zone = TimeZone.of(name)
   return withFixedLocale(() =>
     withPromiseHooks(async () => {
       untilTrialsEnd(replaceDate(globalThis))

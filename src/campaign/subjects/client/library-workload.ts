@@ -3,7 +3,7 @@
  * command. Without a real producer, a reference producer sends the same records.
  */
 import { drainTopics } from '../../../../workloads/clients/drain.ts'
-import type { ClientContext, Workload } from '../../../../workloads/contract.ts'
+import type { ClientContext } from '../../../../workloads/contract.ts'
 import { LOG_STARTS, type Outside, OutsideKey } from '../../../../workloads/outside.ts'
 import { InvariantError } from '../../../base/assert.ts'
 import type { Task } from '../../../base/task.ts'
@@ -36,6 +36,7 @@ import { sendUpstream, UPSTREAM_HOST } from './upstream.ts'
 import { KEYS, RECORDS_PER_SECOND, TOPIC } from './verifiable-protocol.ts'
 import { resolveService } from '../../../service/definition/resolve-service.ts'
 import { NO_LINE } from '../../../simulator/api/observations/service.ts'
+import type { LibraryWorkload } from '../../../../workloads/kinds.ts'
 
 export const GRACE_MS = 10_000
 
@@ -47,7 +48,8 @@ const PROCESSES = new OutsideKey('library-processes', () => new Map<string, Env>
 
 const runtime = commandRuntime(LIBRARY_DEFINITION, '.')
 
-export const libraryWorkload: Workload = {
+export const libraryWorkload: LibraryWorkload = {
+  kind: 'library',
   name: LIBRARY_DEFINITION.name,
   describes: 'a producer and consumers of a client library, as real processes',
   draw() {
@@ -60,8 +62,6 @@ export const libraryWorkload: Workload = {
   drain: context => drainTopics(context, record => (isFiller(record) ? undefined : valueOf(record))),
   checkers: [],
   check: (history, context, outside) => checkLibrary(history, context, REPORTED.in(outside), LOG_STARTS.in(outside)),
-  isAsync: true,
-  testsLibrary: true,
   restartsAfter: ({ outside }) => !EXPERIMENT_STATE.in(outside).stop.isSettled,
   receive(host, event, outside) {
     if (host === RUNNER_HOST) apply(event as ExperimentEvent | { readonly outcome: RunOutcome }, outside)

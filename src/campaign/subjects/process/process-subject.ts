@@ -5,7 +5,6 @@
  * traffic suggests a failure (a suspicion).
  * `docs/reference/glossary.md` has the terms of this folder.
  */
-import type { Workload } from '../../../../workloads/contract.ts'
 import type { Sweep } from '../../../plan/sweep/sweep.ts'
 import { count } from '../../../base/text/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
@@ -38,6 +37,7 @@ import { cutShortBy, verdictOf, whyBasicFaultsUntried } from './sweep-results.ts
 import { SweepVariants } from './variants/sweep-variants.ts'
 import { coded } from '../../../../checkers/verdict.ts'
 import { planExperiments } from './plan-experiments.ts'
+import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
 /** A share for a thread that joins later must last this long to outweigh the thread's start and reference runs. */
 const MIN_LATER_SHARE_MS = 20_000
@@ -63,7 +63,7 @@ export class ProcessSubject implements Subject<Experiment> {
   readonly variants: SweepVariants
   runner: SweepRunner
   startedAt = performance.now()
-  readonly workload: Workload
+  readonly workload: CommandWorkload
   private readonly service: CommandService
   private readonly options: SweepOptions
   private scheduler!: Scheduler<Experiment>
@@ -76,10 +76,10 @@ export class ProcessSubject implements Subject<Experiment> {
   private planned: PlannedSweep | undefined = undefined
   pinned: PinnedExperiments | undefined = undefined
 
-  constructor(workload: Workload, options: SweepOptions) {
+  constructor(workload: CommandWorkload, options: SweepOptions) {
     this.name = workload.name
     this.workload = workload
-    this.service = commandOf(workload)!
+    this.service = commandOf(workload)
     this.options = options
     this.runner = new SweepRunner(workload, options).forVariant(options.only?.variant)
     this.variants = new SweepVariants(this.runner, options)

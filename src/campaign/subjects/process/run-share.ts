@@ -2,7 +2,6 @@
  * Runs a share (a subset of the experiments) of a sweep in a worker thread, with a separate cluster and separate
  * processes. Only a valid result counts: the main thread repeats the experiments of any other run.
  */
-import type { Workload } from '../../../../workloads/contract.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import type { TrialResult } from '../../../trial/trial-result.ts'
@@ -23,6 +22,7 @@ import type { Switches } from '../../../config/switches.ts'
 import { wholeRunCandidate } from './shrink-candidates.ts'
 import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import { coded, reworded, type UnknownReason } from '../../../../checkers/verdict.ts'
+import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
 /** A share is plain data, so that it can be sent to a thread. */
 export interface Share {
@@ -60,8 +60,8 @@ export interface ShareResult {
 export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
 
 /** Returns the function that runs shares in this thread. The shares reuse each other's reference runs. */
-export function shareRunner(workload: Workload): ShareRunner {
-  const service = commandOf(workload)!
+export function shareRunner(workload: CommandWorkload): ShareRunner {
+  const service = commandOf(workload)
   const references = new ProcessReferences(workload)
   return async (share, signal) => {
     const { experiments, deadline } = share

@@ -2,7 +2,6 @@
  * Runs a service's real processes once without faults (a survey), and summarizes what they read, wrote and rejected.
  * `trial init` and `trial doctor` use the survey to propose or diagnose a definition.
  */
-import type { Workload } from '../../../../workloads/contract.ts'
 import { runSubjects } from '../core/run-subjects.ts'
 import { sinkCountsOf } from '../../../trial/users/sink-counts.ts'
 import { canIsolate } from '../../../service/hosting/process/network/choose-network.ts'
@@ -19,6 +18,7 @@ import { commitsRarely } from '../../../trial/process/experiments/record-waits.t
 import type { SweepOptions } from './sweep-options.ts'
 import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
 import { SIDE_EFFECTS } from '../../../service/side-effects.ts'
+import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
 export const networkAbilities = async (): Promise<NetworkAbilities> => ({
   canIsolate: await canIsolate(),
@@ -28,8 +28,8 @@ export const networkAbilities = async (): Promise<NetworkAbilities> => ({
 export type SurveyOptions = Pick<SweepOptions, 'switches' | 'metadata' | 'warn' | 'note' | 'onOutput' | 'signal'>
 
 /** @throws TrialError('config') for a program that does not exist, or a database that cannot be prepared */
-export async function surveyCommand(workload: Workload, options: SurveyOptions): Promise<CommandSurvey> {
-  const instances = Math.max(...commandOf(workload)!.programs.map(({ hosts }) => hosts.length))
+export async function surveyCommand(workload: CommandWorkload, options: SurveyOptions): Promise<CommandSurvey> {
+  const instances = Math.max(...commandOf(workload).programs.map(({ hosts }) => hosts.length))
   const only = { experiments: [], instances }
   const subject = new ProcessSubject(workload, { ...options, isSurvey: true, seed: 'init', faults: [], only })
   return surveyOf(subject, (await runSubjects([subject], { signal: options.signal }))[0]!)

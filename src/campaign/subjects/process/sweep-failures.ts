@@ -4,7 +4,6 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../../../checkers/contract.ts'
-import type { Workload } from '../../../../workloads/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -21,6 +20,7 @@ import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import { mayBeRelayed, needsAnotherRun, whyInconclusive } from './inconclusive-violations.ts'
+import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
@@ -64,14 +64,14 @@ export class SweepFailures {
   readonly confirmed: Failure[] = []
   /** The runs whose failures were reported before their confirmation. */
   readonly reportedEarly: ReportedRun[] = []
-  private readonly workload: Workload
+  private readonly workload: CommandWorkload
   private readonly options: SweepOptions
   /** The paths of the early reports whose failures await their confirmation, by the kind of failure. */
   private readonly earlyReports = new Map<string, string | undefined>()
   /** The time that all confirmations have taken so far. */
   private spentMs = 0
 
-  constructor(workload: Workload, options: SweepOptions) {
+  constructor(workload: CommandWorkload, options: SweepOptions) {
     this.workload = workload
     this.options = options
   }
@@ -115,7 +115,7 @@ export class SweepFailures {
     const causeIn = (violation: ReportableViolation) =>
       (cause ??= scheduler.maxFailures > 1 ? causeOf?.(violation.run, violation.finding) : undefined)
     const confirmed = await confirm(run, finding, {
-      isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
+      isDefaultCheck: commandOf(this.workload).definition.check === undefined,
       shrinks,
       input: this.workload.input,
       shrinkBudget,

@@ -3,7 +3,6 @@
  * what the runs share: the feeds (input topics), the number of instances, the network, and the runs without faults that
  * serve for comparison (the baseline and the reference runs). Each input variant has its own `SweepRunner`.
  */
-import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
 import { masked } from '../../../base/secrets/secrets.ts'
 import type { Millis } from '../../../base/time.ts'
@@ -29,6 +28,7 @@ import { canRunInParallel } from './parallel-runs.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { verdictOf } from './sweep-results.ts'
 import { variedBatches } from './variants/varied-batches.ts'
+import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
 export class SweepRunner {
   /** The conditions (such as a backlog) of each valid run, including runs that were made to confirm a failure. */
@@ -36,7 +36,7 @@ export class SweepRunner {
   connections: Connections[] = []
   /** How long the first run has taken, with its reference runs. */
   firstRunMs: Millis = 0
-  readonly workload: Workload
+  readonly workload: CommandWorkload
   feeds: readonly FedTopicDefinition[]
   instances: number
   network!: NetworkChoice
@@ -49,9 +49,9 @@ export class SweepRunner {
   private readonly service: CommandService
   private readonly options: SweepOptions
 
-  constructor(workload: Workload, options: SweepOptions) {
+  constructor(workload: CommandWorkload, options: SweepOptions) {
     this.workload = workload
-    this.service = commandOf(workload)!
+    this.service = commandOf(workload)
     this.options = options
     this.references = new ProcessReferences(workload)
     this.feeds = this.service.definition.feeds

@@ -16,7 +16,7 @@ export function coverageAndWarnings(
   planned: PlannedSweep | undefined,
   singleInstanceReason: string | undefined,
 ) {
-  const { definition, programs } = commandOf(runner.workload)!
+  const { definition, programs } = commandOf(runner.workload)
   const connections = [...runner.connections, ...parallelRuns.results.flatMap(one => one.connections ?? [])]
   const network = networkReport(runner.network.kind, connections, definition)
   return {

@@ -23,6 +23,7 @@ import type { TrialContext, TrialHost } from './trial-context.ts'
 import { summaryOfOutcome } from './trial-outcome.ts'
 import { TrialStages } from './trial-stages.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
+import { isService } from '../../../config/workload-kind.ts'
 
 /** For trials without a campaign around them. */
 const SHRINK_ALL: TrialHost = { onFailure: async () => true, onExecution: () => {} }
@@ -67,10 +68,10 @@ export async function createTrialRunner(
     const workload = findWorkload(job.workload)
     const scenario = scenarios?.[job.index % scenarios.length]
     const generate = { ...options.generate, workload: job.workload, ...(scenario && { scenario }) }
-    const list = workload.facts && new RunList(workload.facts.conditions)
+    const list = isService(workload) ? new RunList(workload.facts.conditions) : undefined
     const run = () => runJob({ job, workload, options: { ...options, generate }, checkOptions, host, list })
     // The generators of a service run between the runs of its trial.
-    return workload.timeZone === undefined ? run() : inRegionOf(workload, run)
+    return isService(workload) ? inRegionOf(workload, run) : run()
   }
 }
 

@@ -2,7 +2,6 @@
  * Chooses the conditions and the input variant for an entry of a simulated service's schedule. They stay within the
  * bounds of the definition. `probe-schedule.ts` plans the runs that go beyond them.
  */
-import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
 import { inTurns } from '../../../base/in-turns.ts'
 import { below, draw32 } from '../../../base/random.ts'
@@ -25,8 +24,9 @@ import { collisionsOf, experimentInputs, whyUnusable } from '../../../trial/user
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import type { ScheduleOptions } from './options.ts'
 import type { ScheduledTrial, ScheduledWork } from './schedule.ts'
-import { type TrialContext } from './trial-context.ts'
+import type { ServiceTrialContext } from './trial-context.ts'
 import { givesOnlyRisks } from '../../../plan/conditions/unstated.ts'
+import type { SimulatedService } from '../../../../workloads/kinds.ts'
 
 /** They make a service handle a record again, or let two instances work on it. */
 const REDELIVERING: readonly ExperimentFault[] = ['kill', 'cut', 'pause', 'deploy']
@@ -34,11 +34,7 @@ const REDELIVERING: readonly ExperimentFault[] = ['kill', 'cut', 'pause', 'deplo
 export const NOT_SCHEDULED = Object.fromEntries(CATALOGUE.map(one => [one.name, 'the options of the run leave it out']))
 
 /** Whoever names a scenario, conditions, a variant or an unsafe cluster gets only that. */
-export const hasConditionSchedule = (
-  { generate, search, sweepsEvery }: ScheduleOptions,
-  { facts }: Workload,
-): boolean =>
-  facts !== undefined &&
+export const hasConditionSchedule = ({ generate, search, sweepsEvery }: ScheduleOptions): boolean =>
   sweepsEvery !== undefined &&
   search !== 'learning' &&
   allowsTypical({ ...generate, families: [], exotic: false }) &&
@@ -48,15 +44,15 @@ export const hasConditionSchedule = (
 export const hasUsualFaults = (generate: GenerateOptions): boolean =>
   allowsTypical(generate) && generate.families.length === ALL_FAMILIES.length
 
-export const onlyStated = (conditions: Conditions, { facts }: Workload): Conditions =>
-  onlyConditions(conditions, name => name in facts!.conditions.stated)
+export const onlyStated = (conditions: Conditions, { facts }: SimulatedService): Conditions =>
+  onlyConditions(conditions, name => name in facts.conditions.stated)
 
 export class ConditionSchedule {
-  private readonly context: TrialContext
-  private readonly workload: Workload
+  private readonly context: ServiceTrialContext
+  private readonly workload: SimulatedService
   private readonly hasUsualFaults: boolean
 
-  constructor(context: TrialContext) {
+  constructor(context: ServiceTrialContext) {
     this.context = context
     this.workload = context.workload
     this.hasUsualFaults = hasUsualFaults(context.options.generate)
@@ -105,7 +101,7 @@ export class ConditionSchedule {
   /** The input variants that can fail the campaign. */
   async variants(): Promise<Pick<ScheduledWork, 'mixed' | 'variants' | 'collisions'>> {
     const { mixed, others } = await experimentInputs(this.workload)
-    const isRequired = (name: string): boolean => !givesOnlyRisks(this.workload.facts!.conditions, name)
+    const isRequired = (name: string): boolean => !givesOnlyRisks(this.workload.facts.conditions, name)
     return {
       mixed: mixed !== undefined && isRequired(mixed) ? mixed : undefined,
       variants: others.filter(isRequired),
@@ -132,7 +128,7 @@ export class ConditionSchedule {
   private async randomTrial(): Promise<TrialChoice> {
     const { job, options } = this.context
     // The very first trial should not wait for the baselines of variants.
-    const isGiven = job.index < (options.sweepsEvery ?? 1) || this.workload.facts!.hasCheck
+    const isGiven = job.index < (options.sweepsEvery ?? 1) || this.workload.facts.hasCheck
     const { mixed = [], variants: others = [] } = isGiven ? {} : await this.variants()
     const variants = [mixed, others].flat()
     const variant = await this.unlessDropped(variants[this.below('variant', 2 * variants.length)])
@@ -145,7 +141,7 @@ export class ConditionSchedule {
     const { workload } = this
     const { points } = await surveyPoints(inVariant(workload, variant))
     const commit = points.find(({ name }) => name.startsWith('before OffsetCommit'))
-    if (!workload.facts!.restarts) return []
+    if (!workload.facts.restarts) return []
     return commit ? [[{ fault: 'kill', point: commit.name }]] : (await this.firstTier(['kill'], variant)).slice(0, 1)
   }
 
@@ -166,7 +162,7 @@ export class ConditionSchedule {
   async unlessDropped(variant: string | undefined): Promise<string | undefined> {
     const why = variant && (await whyUnusable(this.workload, variant))
     if (why === undefined) return variant
-    if (isRejection(why)) this.context.list!.addVariant(variant!, 'dropped', why)
+    if (isRejection(why)) this.context.list.addVariant(variant!, 'dropped', why)
     return undefined
   }
 

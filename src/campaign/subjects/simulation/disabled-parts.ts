@@ -8,25 +8,27 @@ import { errorPathFaults } from './error-paths.ts'
 import { mixesInput } from './experiment-inputs.ts'
 import type { ScheduleOptions } from './options.ts'
 import { hasSweep } from './sweep-trials.ts'
+import { isSimulatedService } from '../../../config/workload-kind.ts'
+import type { SimulatedService } from '../../../../workloads/kinds.ts'
 
 /** A part that the definition lacks even with the default options is not listed. */
 export function disabledParts(options: ScheduleOptions, workload: Workload): readonly string[] {
-  if (workload.facts === undefined) return []
+  if (!isSimulatedService(workload)) return []
   const byDefault = enabledParts({ generate: DEFAULT_GENERATE_OPTIONS, sweepsEvery: 1 }, workload)
   const enabled = enabledParts(options, workload)
   return Object.keys(byDefault).filter(part => byDefault[part] && !enabled[part])
 }
 
-function enabledParts(options: ScheduleOptions, workload: Workload): Readonly<Record<string, boolean>> {
+function enabledParts(options: ScheduleOptions, workload: SimulatedService): Readonly<Record<string, boolean>> {
   const { generate, sweepsEvery } = options
-  const { bounds } = workload.facts!.conditions
+  const { bounds } = workload.facts.conditions
   const isSwept = sweepsEvery !== undefined && hasSweep(options, workload)
-  const isScheduled = hasConditionSchedule(options, workload)
+  const isScheduled = hasConditionSchedule(options)
   const isUsual = hasUsualFaults(generate)
   return {
     'faults at each request': isSwept,
     'faults with varied input': mixesInput(options, workload) && (isSwept || generate.scenario !== undefined),
-    'faults in error handling': isScheduled && errorPathFaults(sweptFaults(generate), workload.facts!).length > 0,
+    'faults in error handling': isScheduled && errorPathFaults(sweptFaults(generate), workload.facts).length > 0,
     'required conditions': isScheduled && hasConditions(isUsual ? bounds : onlyStated(bounds, workload)),
     'random conditions and input': isScheduled && isUsual,
     'the search for risks': isScheduled && isUsual && isSwept && !options.skipsRisks,

@@ -9,6 +9,7 @@ import { RANDOM_EVERY } from '../../../plan/sweep/sweep-turns.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import type { CheckedRun, TrialContext } from './trial-context.ts'
+import { isService } from '../../../config/workload-kind.ts'
 
 /** Every third of these trials repeats its failure without faults. A race may need several tries to show again. */
 const WITHOUT_FAULTS = { from: 6, until: 30 }
@@ -22,7 +23,7 @@ export async function earlyFindings(
   context: TrialContext,
 ): Promise<Pick<TrialSummary, 'cause' | 'countsFrom' | 'early'>> {
   const { job, workload, options, checkOptions } = context
-  if (workload.isService !== true) return {}
+  if (!isService(workload)) return {}
   const failure = unshrunk(run.failed!)
   const isRandom = (run.experiment ?? run.choice.scenario) === undefined && run.seed === job.seed
   const isSwept = firstTierEnd !== undefined

@@ -20,17 +20,25 @@ import { withFault } from './rare-faults.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import { runUntilInjected } from './second-try.ts'
 import { withInput } from './shared-input.ts'
-import { type CheckedRun, type Runner, type TrialContext } from './trial-context.ts'
+import {
+  type CheckedRun,
+  isOfService,
+  type Runner,
+  type ServiceTrialContext,
+  type TrialContext,
+} from './trial-context.ts'
 import { outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 import { addCodeCounts, type CodeCounts } from '../../../base/runtime/code-counts.ts'
 import { countsAs, type RunList } from '../../../plan/conditions/run-list.ts'
 import { givesOnlyRisks, unstatedOf } from '../../../plan/conditions/unstated.ts'
 import { unexplainedIn } from './unexplained-records.ts'
+import { isSimulatedService } from '../../../config/workload-kind.ts'
+import type { SimulatedService } from '../../../../workloads/kinds.ts'
 
 type ScheduledInputs = Pick<Scheduled, 'entry' | 'run' | 'turn' | 'firstTierEnd'>
 
 /** Whoever names conditions, a variant or an unsafe cluster gets only that. */
-export const mixesInput = ({ generate, sweepsEvery }: ScheduleOptions, { variants }: Workload): boolean =>
+export const mixesInput = ({ generate, sweepsEvery }: ScheduleOptions, { variants }: SimulatedService): boolean =>
   variants !== undefined &&
   sweepsEvery !== undefined &&
   (generate.conditions ?? generate.variant) === undefined &&
@@ -39,12 +47,12 @@ export const mixesInput = ({ generate, sweepsEvery }: ScheduleOptions, { variant
 /** Returns the injection points of the definition's input, and those that only the variants of experiments reach. */
 export async function sweptPoints(workload: Workload, options: WorkerOptions) {
   const given = await surveyPoints(workload)
-  if (!mixesInput(options, workload)) return given
+  if (!isSimulatedService(workload) || !mixesInput(options, workload)) return given
   const { mixed, updates } = await experimentInputs(workload)
   const onlyIn = (one: SurveyedPoints, other: SurveyedPoints) => one.points.filter(({ name }) => !has(other, name))
   let all = given
   for (const variant of [mixed, ...updates]) {
-    if (options.skipsRisks && variant !== undefined && givesOnlyRisks(workload.facts!.conditions, variant)) continue
+    if (options.skipsRisks && variant !== undefined && givesOnlyRisks(workload.facts.conditions, variant)) continue
     const own = await surveyPoints(inVariant(workload, variant))
     if (onlyIn(own, all).length > 0) all = { ...own, points: [...own.points, ...onlyIn(all, own)] }
   }
@@ -61,13 +69,18 @@ export async function runInputs(
   context: TrialContext,
   runOnce: Runner,
 ): Promise<CheckedRun | undefined> {
-  const { options, workload } = context
+  const { options } = context
   const { entry } = scheduled
   if (entry.kind === 'random' && entry.includes !== undefined)
     return runOnce(withFault(withInput(scheduled.run, context), entry.includes, context))
   const runner: Runner = run => runUntilInjected(withInput(run, context), options.generate, runOnce)
   const faults = scheduled.run.experiment?.faults ?? options.generate.scenario
-  if (faults === undefined || !mixesInput(options, workload) || faults[0]?.sample !== undefined)
+  if (
+    faults === undefined ||
+    !isOfService(context) ||
+    !mixesInput(options, context.workload) ||
+    faults[0]?.sample !== undefined
+  )
     return runner(scheduled.run)
   const runs = new ExperimentRuns(faults, scheduled, context, runner)
   return (await runs.runAll()) === 'interrupted' ? undefined : runs.combined
@@ -76,18 +89,18 @@ export async function runInputs(
 class ExperimentRuns {
   private readonly faults: Experiment
   private readonly scheduled: ScheduledInputs
-  private readonly context: TrialContext
+  private readonly context: ServiceTrialContext
   private readonly runner: Runner
   /** The runs that count for the verdict, by their input variant. */
   private readonly done = new Map<string | undefined, CheckedRun>()
   private readonly list: RunList
 
-  constructor(faults: Experiment, scheduled: ScheduledInputs, context: TrialContext, runner: Runner) {
+  constructor(faults: Experiment, scheduled: ScheduledInputs, context: ServiceTrialContext, runner: Runner) {
     this.faults = faults
     this.scheduled = scheduled
     this.context = context
     this.runner = runner
-    this.list = context.list!
+    this.list = context.list
   }
 
   async runAll(): Promise<'interrupted' | undefined> {
@@ -115,10 +128,10 @@ class ExperimentRuns {
     const { options, workload } = this.context
     const { entry } = this.scheduled
     const { all, updates } = await experimentInputs(workload)
-    const wanted = updates.filter(name => !options.skipsRisks || !givesOnlyRisks(workload.facts!.conditions, name))
+    const wanted = updates.filter(name => !options.skipsRisks || !givesOnlyRisks(workload.facts.conditions, name))
     const inputs = entry.kind === 'experiment' ? entry.inputs : 'all'
     // Only the input of the definition gets the user's check.
-    if (inputs === 'entities') return [...(workload.facts!.hasCheck ? [undefined] : []), all.at(-1), ...wanted]
+    if (inputs === 'entities') return [...(workload.facts.hasCheck ? [undefined] : []), all.at(-1), ...wanted]
     if (inputs === 'single')
       for (const variant of [...all, ...wanted]) if (await this.hasPoints(variant)) return [variant]
     const values = this.faults[0]?.fault === 'refuse' ? await valuesAlone(workload) : []

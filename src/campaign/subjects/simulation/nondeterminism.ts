@@ -4,6 +4,7 @@ import { areGlobalsRegistered } from '../../../../workloads/user/globals/replace
 import type { TrialResult } from '../../../trial/trial-result.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import type { TrialContext } from './trial-context.ts'
+import { isService } from '../../../config/workload-kind.ts'
 
 /** The campaigns that have had a trial in this thread. Each makes its `checkOptions` once. */
 const begun = new WeakSet<TrialContext['checkOptions']>()
@@ -16,7 +17,7 @@ export function runsTwice({ job, options, workload, checkOptions }: TrialContext
   const isFirst = !begun.has(checkOptions)
   begun.add(checkOptions)
   if (options.verifyEvery > 0 && job.index % options.verifyEvery === 0) return true
-  return isFirst && !areGlobalsRegistered() && !isShipped(workload) && workload.isService !== true
+  return isFirst && !areGlobalsRegistered() && !isShipped(workload) && !isService(workload)
 }
 
 /** @returns undefined if the runs do not differ */

@@ -1,6 +1,5 @@
 /** Runs the plans of a trial's probes, and describes the risks that they show. */
 import type { Finding } from '../../../../checkers/contract.ts'
-import type { Workload } from '../../../../workloads/contract.ts'
 import { isError } from '../../../base/runtime/built-ins.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { trialSeed } from '../../../plan/seed-random.ts'
@@ -29,6 +28,7 @@ import { withProbeInput } from './shared-input.ts'
 import { unexplainedIn } from './unexplained-records.ts'
 import { tokenOf } from '../../../trial/input/resolve-token.ts'
 import { riskFields } from '../../../replay/risk-fields.ts'
+import type { SimulatedService } from '../../../../workloads/kinds.ts'
 
 const violationsIn = ({ findings }: TrialResult): readonly Finding[] =>
   findings
@@ -73,12 +73,12 @@ export class ProbeRuns {
   private readonly damage: DamageRisk[] = []
   private readonly seed: string
   private readonly options: WorkerOptions
-  private readonly workload: Workload
+  private readonly workload: SimulatedService
   private readonly checkOptions: CheckPlanOptions
   private readonly onResult: Listener['onResult']
   private readonly failed = new Map<string, Omit<FailedTrial, 'finding'>>()
 
-  constructor(seed: string, options: WorkerOptions, workload: Workload, { checkOptions, onResult }: Listener) {
+  constructor(seed: string, options: WorkerOptions, workload: SimulatedService, { checkOptions, onResult }: Listener) {
     this.onResult = onResult
     this.seed = seed
     this.options = options

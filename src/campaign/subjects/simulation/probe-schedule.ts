@@ -12,13 +12,13 @@ import { collisionsOf, experimentInputs, variantsOf } from '../../../trial/users
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import { ConditionSchedule } from './condition-schedule.ts'
 import type { ProbeShare } from './schedule.ts'
-import { type TrialContext } from './trial-context.ts'
+import type { ServiceTrialContext } from './trial-context.ts'
 
 export class ProbeSchedule {
-  private readonly context: TrialContext
+  private readonly context: ServiceTrialContext
   private readonly conditions: ConditionSchedule
 
-  constructor(context: TrialContext) {
+  constructor(context: ServiceTrialContext) {
     this.context = context
     this.conditions = new ConditionSchedule(context)
   }
@@ -37,7 +37,7 @@ export class ProbeSchedule {
       const variant = await this.conditions.unlessDropped(choice.variant)
       await search.probeCombination(withConditions(choice, { ...choice, variant }))
     }
-    const variants = [others, mixed].flat().filter(name => givesOnlyRisks(workload.facts!.conditions, name))
+    const variants = [others, mixed].flat().filter(name => givesOnlyRisks(workload.facts.conditions, name))
     const collisions = await collisionsOf(workload, false)
     const all = [
       ...probes.map((one, at) => async () => combine(combined[at], await probe(one))),
@@ -58,7 +58,7 @@ export class ProbeSchedule {
       ...(await surveyPoints(workload)),
       ...(await this.conditions.plan()),
       seed: baseSeed,
-      faults: sweptFaults(generate).filter(one => workload.facts!.restarts || (one !== 'kill' && one !== 'deploy')),
+      faults: sweptFaults(generate).filter(one => workload.facts.restarts || (one !== 'kill' && one !== 'deploy')),
       variants: workload.variants?.workload(SEQUENCES) ? [undefined, SEQUENCES] : [undefined],
     })
   }

@@ -4,7 +4,7 @@
  * The campaign goes on after a failing trial, unless `--max-failures` ends it.
  */
 import { runInputs } from './experiment-inputs.ts'
-import type { Runner, TrialOutcome } from './trial-context.ts'
+import { isOfService, type Runner, type TrialOutcome } from './trial-context.ts'
 import { TrialProbes } from './trial-probes.ts'
 import type { TrialStages } from './trial-stages.ts'
 
@@ -13,13 +13,13 @@ export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcom
   const scheduled = await trial.schedule() // run the baseline once for each thread, and take this trial's entry
   // Only trials learn the length of a schedule, so a campaign may hand out an index after its end.
   if (scheduled === undefined) return { kind: 'abandoned' }
-  const probes = new TrialProbes(scheduled, trial.context)
+  const probes = isOfService(trial.context) ? new TrialProbes(scheduled, trial.context) : undefined
 
   const runOnce: Runner = async run => {
     const plan = await trial.generate(run) // a cluster, operations and faults
     const executed = await trial.execute(plan) // start the cluster, inject the faults, heal, drain, run the checkers
     const checked = await trial.check(run, plan, executed, scheduled) // find a failure, and see that the faults fired
-    probes.noteErrorPaths(checked)
+    probes?.noteErrorPaths(checked)
     return checked
   }
 
@@ -27,7 +27,7 @@ export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcom
   const own = await runInputs(scheduled, trial.context, runOnce)
   // Then come the trial's share of the probes, and faults at the writes that the service has made after an error.
   // A violation there is a failure, or a risk if it needs something that the definition does not state.
-  const run = own && (await probes.runAfter(own, runOnce))
+  const run = own && probes ? await probes.runAfter(own, runOnce) : own
   if (run === undefined) return { kind: 'abandoned' } // the campaign was interrupted
   if (run.failed === undefined) return { kind: run.summary.verdict === 'valid' ? 'valid' : 'unknown', run }
 

@@ -12,7 +12,8 @@ import type { ScheduleOptions } from './options.ts'
 import { rareFaultsOf } from './rare-faults.ts'
 import { plainSchedule, type ScheduledTrial, serviceSchedule, trialAt, type ScheduledWork } from './schedule.ts'
 import { hasSweep } from './sweep-trials.ts'
-import { type TrialRun, type TrialContext } from './trial-context.ts'
+import { isOfService, type TrialContext, type TrialRun } from './trial-context.ts'
+import { isSimulatedService } from '../../../config/workload-kind.ts'
 
 export interface Scheduled {
   readonly entry: ScheduledTrial
@@ -34,14 +35,17 @@ const isSwept = (options: ScheduleOptions, workload: Workload): boolean =>
 
 /** A default campaign of such a service ends with its schedule. */
 export const hasServiceSchedule = (options: ScheduleOptions, workload: Workload): boolean =>
-  isSwept(options, workload) && hasConditionSchedule(options, workload) && hasUsualFaults(options.generate)
+  isSimulatedService(workload) &&
+  isSwept(options, workload) &&
+  hasConditionSchedule(options) &&
+  hasUsualFaults(options.generate)
 
 export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
-  const { job, options, workload, list } = context
+  const { job, options, workload } = context
   const { sweepsEvery: workloads = 1, generate } = options
   const turn = Math.floor(job.index / workloads)
-  await checkVariant(workload, generate.variant)
-  const conditions = hasConditionSchedule(options, workload) ? new ConditionSchedule(context) : undefined
+  if (isSimulatedService(workload)) await checkVariant(workload, generate.variant)
+  const conditions = isOfService(context) && hasConditionSchedule(options) ? new ConditionSchedule(context) : undefined
   // The first trial is random, and should not wait for the baselines of the input variants.
   const isFirst = turn === 0 && hasRandomTrials(generate)
   const work = await workOf(context, isFirst ? undefined : conditions, isFirst)
@@ -59,10 +63,10 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
     sweep: work.sweep.map(experimentText),
     ...(work.covered.length > 0 && { pruned: work.covered.length }),
   }
-  if (list !== undefined && turn === 0) listSwitchedOff(list, workload)
+  if (isOfService(context) && turn === 0) listSwitchedOff(context.list, context.workload)
   const usual = options.endsWithSchedule ? turnsByDefault(job.index, workloads) : undefined
   // The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite.
-  const least = workload.hasGenerator === true ? (usual ?? 0) : 0
+  const least = workload.kind === 'module' ? (usual ?? 0) : 0
   const own = hasSweptWork ? Math.max(least, schedule.trials.length) : usual
   return {
     entry,
@@ -93,7 +97,10 @@ async function workOf(
   const isUsual = prunes !== undefined && sweep.length > 0
   // If the chosen faults fit no injection point, a valid trial at a bound would hide that.
   const lacksFaults = isSwept(options, workload) && sweep.length === 0 && !hasRandomTrials(generate)
-  const inputs = isUsual && !isBrief && mixesInput(options, workload) ? await experimentInputs(workload) : undefined
+  const inputs =
+    isUsual && !isBrief && isSimulatedService(workload) && mixesInput(options, workload)
+      ? await experimentInputs(workload)
+      : undefined
   return {
     points,
     sweep,

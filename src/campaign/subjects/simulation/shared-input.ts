@@ -3,7 +3,6 @@
  * experiments have a few inputs in common, so that they can share reference runs. Some bugs need many records, so the
  * first trials, all pauses and some random trials keep a large input.
  */
-import type { Workload } from '../../../../workloads/contract.ts'
 import { below, draw32 } from '../../../base/random.ts'
 import type { ConditionName, ServiceFacts } from '../../../config/conditions.ts'
 import { partsOfVariant, sharesEntities } from '../../../config/variants.ts'
@@ -13,6 +12,8 @@ import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { hasConditionSchedule, hasUsualFaults } from './condition-schedule.ts'
 import type { WorkerOptions } from './options.ts'
 import type { TrialRun, TrialContext } from './trial-context.ts'
+import { isSimulatedService } from '../../../config/workload-kind.ts'
+import type { SimulatedService } from '../../../../workloads/kinds.ts'
 
 /** These conditions change the records, so each combination needs its own reference run whatever its seed is. */
 const CHANGE_INPUT: readonly ConditionName[] = ['fullBatches', 'keyBursts', 'idlePartitions']
@@ -35,8 +36,8 @@ export function withInput(
 ): TrialRun {
   const { choice, experiment } = run
   const faults = experiment?.faults ?? choice.scenario
-  if (!choosesInput(options, workload) || hasPause(faults)) return run
-  const facts = workload.facts!
+  if (!isSimulatedService(workload) || !choosesInput(options, workload) || hasPause(faults)) return run
+  const { facts } = workload
   const baseSeed = options.baseSeed!
   const isEarly = job.index < FIRST_TRIALS * options.sweepsEvery!
   if (experiment !== undefined) {
@@ -52,18 +53,18 @@ export function withInput(
  * The size depends only on the faults. Otherwise a control run could pass because it has fewer records, and a failure
  * would be reported as the risk of a condition. Refusals lead to error paths, which only some records may reach.
  */
-export function withProbeInput(choice: TrialChoice, options: WorkerOptions, workload: Workload): TrialChoice {
+export function withProbeInput(choice: TrialChoice, options: WorkerOptions, workload: SimulatedService): TrialChoice {
   const isKept = hasPause(choice.scenario) || choice.scenario?.some(({ fault }) => fault === 'refuse')
-  return isKept || !choosesInput(options, workload) ? choice : withSize(choice, SIZES.usual, workload.facts!)
+  return isKept || !choosesInput(options, workload) ? choice : withSize(choice, SIZES.usual, workload.facts)
 }
 
 /** A user who chooses the faults or the number of records gets a new input of the usual size for each trial. */
-const choosesInput = (options: WorkerOptions, workload: Workload): boolean =>
-  hasConditionSchedule(options, workload) &&
+const choosesInput = (options: WorkerOptions, workload: SimulatedService): boolean =>
+  hasConditionSchedule(options) &&
   hasUsualFaults(options.generate) &&
   options.generate.operations === 0 &&
   options.baseSeed !== undefined &&
-  workload.facts!.smallInput !== undefined
+  workload.facts.smallInput !== undefined
 
 /** A paused instance returns with stale state. Whether that shows depends on its keys, so it needs many new ones. */
 const hasPause = (faults: Experiment = []): boolean => faults.some(({ fault }) => fault === 'pause')

@@ -5,14 +5,17 @@ import { experimentText } from '../../../plan/sweep/experiment.ts'
 import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
 import type { WorkerOptions } from './options.ts'
 import type { TrialExperiment, TrialSummary } from '../trial-summary.ts'
+import { hasSimulatedUserCode } from '../../../config/workload-kind.ts'
 
 export const hasSweep = (
   { generate, search }: Pick<WorkerOptions, 'generate' | 'search'>,
   workload: Workload,
 ): boolean =>
-  workload.injectionPoints !== undefined &&
+  hasSimulatedUserCode(workload) &&
   // A nemesis takes the place of the sweep, unless the user has named one of its faults.
-  (workload.definition?.nemesis === undefined || (generate.experiments ?? []).length > 0) &&
+  (workload.kind !== 'script' ||
+    workload.definition.nemesis === undefined ||
+    (generate.experiments ?? []).length > 0) &&
   sweptFaults(generate, workload).length > 0 &&
   search !== 'learning' &&
   generate.scenario === undefined

@@ -10,6 +10,8 @@ import type { FailedTrial, ShrunkFailure } from '../../../trial/shrink-failure.t
 import type { TrialResult } from '../../../trial/trial-result.ts'
 import type { CampaignJob, TrialExperiment, TrialSummary } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
+import { isSimulatedService } from '../../../config/workload-kind.ts'
+import type { SimulatedService } from '../../../../workloads/kinds.ts'
 
 /** Callbacks from a running trial to its campaign. */
 export interface TrialHost {
@@ -36,6 +38,14 @@ export interface TrialContext {
   /** Collects the conditions, variants and risks of the trial's runs. Only a service has one. */
   readonly list: RunList | undefined
 }
+
+export interface ServiceTrialContext extends TrialContext {
+  readonly workload: SimulatedService
+  readonly list: RunList
+}
+
+export const isOfService = (context: TrialContext): context is ServiceTrialContext =>
+  isSimulatedService(context.workload)
 
 /** Together with the options of the campaign, this decides the plan of a run. */
 export interface TrialRun {

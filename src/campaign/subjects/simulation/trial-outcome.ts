@@ -10,7 +10,13 @@ import { tokenOf } from '../../../trial/input/resolve-token.ts'
 import { unshrunk } from '../../../trial/shrink-failure.ts'
 import { firstBad } from '../../../trial/trial-result.ts'
 import { type TrialSummary, withoutResult } from '../trial-summary.ts'
-import type { CheckedRun, InvalidOutcome, TrialContext, TrialOutcome } from './trial-context.ts'
+import {
+  type CheckedRun,
+  type InvalidOutcome,
+  isOfService,
+  type TrialContext,
+  type TrialOutcome,
+} from './trial-context.ts'
 
 /** The outcome of a trial that ends with this run, before the campaign has heard of its failure. */
 export const outcomeOf = (run: CheckedRun): TrialOutcome =>
@@ -20,16 +26,18 @@ export const outcomeOf = (run: CheckedRun): TrialOutcome =>
 
 export function summaryOfOutcome(
   outcome: TrialOutcome,
-  { job, options, workload, list }: TrialContext,
-  entries: readonly ListedRun[] = list?.entries ?? [],
+  context: TrialContext,
+  entries: readonly ListedRun[] = context.list?.entries ?? [],
 ): TrialSummary {
+  const { job, options } = context
   if (outcome.kind === 'abandoned') return { ...withoutResult(job, 0), isAbandoned: true }
   const { plan, result, origin } = outcome.run
   const own = { ...outcome.run.summary, ...(outcome.kind === 'invalid' && failureFields(outcome, options)) }
   // A token cannot say which fault or condition the user has asked for, so an untested trial has only its seed.
   const hasToken = own.verdict === 'unknown' && own.isUntested !== true && !('token' in own)
   const summary = hasToken ? { ...own, origin, token: tokenOf(plan, result.digests, undefined) } : own
-  if (list === undefined) return summary
+  if (!isOfService(context)) return summary
+  const { workload, list } = context
   const stated = statedResults(list.stated.stated, name => whyNotTried(conditionNamed(name), 'entry', workload.facts))
   const { notTried } = outcome.run
   return {

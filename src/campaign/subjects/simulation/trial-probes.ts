@@ -15,7 +15,7 @@ import { ProbeSchedule } from './probe-schedule.ts'
 import type { ProbeShare } from './schedule.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import { runUntilInjected } from './second-try.ts'
-import { type CheckedRun, type Runner, type TrialContext } from './trial-context.ts'
+import type { CheckedRun, Runner, ServiceTrialContext } from './trial-context.ts'
 import { outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 
 const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
@@ -23,14 +23,14 @@ const NOT_RUN = { kind: 'combination', choice: {}, result: 'not-run' } as const
 
 export class TrialProbes {
   private readonly scheduled: Scheduled
-  private readonly context: TrialContext
+  private readonly context: ServiceTrialContext
   private readonly paths: ErrorPaths
   private readonly runs: ProbeRuns
   private hasRunShare = false
 
-  constructor(scheduled: Scheduled, context: TrialContext) {
+  constructor(scheduled: Scheduled, context: ServiceTrialContext) {
     const { job, options, workload, checkOptions } = context
-    const isFedBrokenRecords = workload.facts?.conditions.ofInput.brokenRecords !== undefined
+    const isFedBrokenRecords = workload.facts.conditions.ofInput.brokenRecords !== undefined
     this.scheduled = scheduled
     this.context = context
     this.paths = new ErrorPaths(scheduled.isFirstExperiment && isFedBrokenRecords)
@@ -44,10 +44,10 @@ export class TrialProbes {
 
   /** @returns `own`, or a probe within the bounds that has not passed, or undefined after an interrupt */
   async runAfter(own: CheckedRun, runOnce: Runner): Promise<CheckedRun | undefined> {
-    const { options, workload, list, checkOptions } = this.context
+    const { options, list, checkOptions } = this.context
     const { notTried } = this.scheduled
     const endsCampaign = own.summary.isHopeless === true || (own.failed !== undefined && options.hasOneFailure === true)
-    const hasErrorPaths = hasConditionSchedule(options, workload) && !this.paths.isEmpty && own.failed === undefined
+    const hasErrorPaths = hasConditionSchedule(options) && !this.paths.isEmpty && own.failed === undefined
     if (endsCampaign || (this.share === undefined && !hasErrorPaths)) return own
     await this.probe(own)
     const finished = (run: CheckedRun): CheckedRun => ({
@@ -58,12 +58,12 @@ export class TrialProbes {
     if (own.failed !== undefined) return finished(own)
     if (checkOptions.isInterrupted?.() === true) return undefined
     // The deciding run takes the place of the trial's own, so that it is shrunk and reported. An error has no report.
-    const deciding = list!.first('failure') ?? list!.first('unknown')
+    const deciding = list.first('failure') ?? list.first('unknown')
     if (deciding === undefined || deciding.reasonCode === 'trial-error')
-      return finished(this.withVerdict(own, list!.entries))
+      return finished(this.withVerdict(own, list.entries))
     this.prepareForHang(own, { ...deciding, result: 'unknown' })
     const run = { seed: this.runs.seedOf(deciding), choice: this.runs.choiceOf(deciding) }
-    const again = this.withVerdict(await runUntilInjected(run, options.generate, runOnce), list!.entries)
+    const again = this.withVerdict(await runUntilInjected(run, options.generate, runOnce), list.entries)
     const { experiment } = own.summary
     return finished({ ...again, summary: { ...again.summary, ...(experiment && { experiment }) } })
   }
@@ -76,8 +76,8 @@ export class TrialProbes {
   private async probe(own: CheckedRun): Promise<void> {
     const { context, share } = this
     const { options, workload } = context
-    const list = context.list!
-    const facts = workload.facts!
+    const { list } = context
+    const { facts } = workload
     const execute: Execute = run => {
       this.prepareForHang(own, { ...run, result: 'unknown' })
       return this.runs.run(run)
@@ -101,7 +101,7 @@ export class TrialProbes {
   private prepareForHang(own: CheckedRun, ...next: RunEntry[]): void {
     const { list, host } = this.context
     const lost = [...next, { ...NOT_RUN, name: 'further conditions and faults in error handling' }]
-    const entries = [...list!.entries, ...lost.map(one => list!.entryOf({ ...one, ...DID_NOT_END }))]
+    const entries = [...list.entries, ...lost.map(one => list.entryOf({ ...one, ...DID_NOT_END }))]
     host.onProbe?.(summaryOfOutcome(outcomeOf(this.withVerdict(own, entries)), this.context, entries))
   }
 

@@ -35,6 +35,7 @@ import { type Scheduled, scheduledRun } from './scheduled-run.ts'
 import { hasSweep } from './sweep-trials.ts'
 import { type CheckedRun, type InvalidOutcome, type TrialRun, type TrialContext } from './trial-context.ts'
 import { followUpFields, summaryOfOutcome } from './trial-outcome.ts'
+import { isService } from '../../../config/workload-kind.ts'
 
 export class TrialStages {
   readonly context: TrialContext
@@ -142,7 +143,7 @@ export class TrialStages {
     const { options, workload, host } = this.context
     const summary = summaryOfOutcome(shrunk, this.context)
     host.onShrunk?.(summary)
-    if (summary.failure === undefined || options.reports === undefined || workload.isService !== true) return undefined
+    if (summary.failure === undefined || options.reports === undefined || !isService(workload)) return undefined
     const { startedAs: _, skipsWhatIf, ...reports } = options.reports
     let reported: ReportedFailure | undefined
     try {
@@ -171,7 +172,7 @@ export class TrialStages {
 
   private listMetConditions(plan: Plan, result: TrialResult): void {
     const { workload } = this.context
-    if (workload.facts === undefined || result.findings.some(({ known }) => known !== undefined)) return
+    if (!isService(workload) || result.findings.some(({ known }) => known !== undefined)) return
     // A definition that states `ordered` has it checked in every run in which a key has two records.
     const hasOrder =
       'ordered' in workload.facts.conditions.bounds && result.results.some(one => one.sideEffects?.orderedPairs)
@@ -205,7 +206,7 @@ export class TrialStages {
       return conditions && coded('condition-not-met', whyNotAsNamed(plan, workload, result))
     const names = recordPointNames(await surveyPoints(workload)).join(', ') || 'none'
     const what = scenario ? unfiredText(scenario) : 'the chosen faults fit no injection point'
-    const whose = workload.isService === true ? 'a record' : 'its work'
+    const whose = isService(workload) ? 'a record' : 'its work'
     return coded('fault-not-fired', `${what}; the injection points of ${whose} are: ${names}`)
   }
 }

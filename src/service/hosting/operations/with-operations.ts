@@ -1,6 +1,6 @@
 /** Adds generated operations to the workload of a service: to its plans, its sweep and its verdict. */
 import fc from 'fast-check'
-import type { ControlRuns, Workload } from '../../../../workloads/contract.ts'
+import type { ControlRuns } from '../../../../workloads/contract.ts'
 import { POINT_SURVEY, PointSurvey } from '../../../../workloads/injection/point-survey.ts'
 import { optionalKey } from '../../../../workloads/outside.ts'
 import { singleInput, withReplaced } from '../../../../workloads/user/input/store-input.ts'
@@ -40,17 +40,18 @@ import {
   operationsVerdict,
   USUALLY_COMMITS,
 } from './operations-verdict.ts'
+import type { EntryWorkload, ModuleWorkload } from '../../../../workloads/kinds.ts'
 
 interface Module extends CheckedModule, InputDefinition {
   readonly clients: GeneratedClients
   readonly hide: (name: string) => string
   /** The checks of the other input, for a definition that differs in its `sinks`. */
-  checksOf(definition: ResolvedService): Required<Pick<Workload, 'compare' | 'check'>>
+  checksOf(definition: ResolvedService): Pick<EntryWorkload, 'compare' | 'check'>
 }
 
 const ADAPTED_CHECK = optionalKey<AdaptedCheck>('adapted-default-check')
 
-export function withOperations(workload: Workload, module: Module): Workload {
+export function withOperations(workload: EntryWorkload, module: Module): ModuleWorkload {
   const { definition, clients, checksOf } = module
   const isAlone = hasOnlyOperations(definition)
   // These two depend on the definition alone, so every worker and every replay gets the same.
@@ -60,21 +61,21 @@ export function withOperations(workload: Workload, module: Module): Workload {
   const generated = REMOTE_GENERATORS.get(clients.generator) ?? operationsOf(module)
   return {
     ...workload,
-    hasGenerator: true,
+    kind: 'module',
     draw: shape =>
       fc.tuple(workload.draw(shape), drawOperations(clients, shape)).map(drawn => withDrawn(clients, ...drawn)),
-    input: inputOf(clients, generated, workload.input!),
+    input: inputOf(clients, generated, workload.input),
     generated,
     checkers: [...new Set([...workload.checkers, ...trialCheckers(definition.checkers)])],
     kafkaHistory: withoutRecorded,
-    userCode: withRecheck(workload.userCode!, definition),
+    userCode: withRecheck(workload.userCode, definition),
     recordsClientEnds: needsClientEnds(definition.checkers),
     async injectionPoints(runs) {
       const { survey } = await baselineOf(runs)
-      return isAlone ? survey : joinedPoints(await workload.injectionPoints!(runs), survey)
+      return isAlone ? survey : joinedPoints(await workload.injectionPoints(runs), survey)
     },
     async runUserCheck(history, outside) {
-      await workload.runUserCheck!(history, outside)
+      await workload.runUserCheck(history, outside)
       await runUserCheckers(definition, history, outside)
     },
     async compare(trial, runs, stateCheck) {
@@ -94,7 +95,7 @@ export function withOperations(workload: Workload, module: Module): Workload {
       const { definition: checked = definition, notes: ofSinks = [] } = ADAPTED_CHECK.in(outside) ?? {}
       const ofInput = isAlone ? undefined : checksOf(checked).check(withoutRecorded(history, outside), context, outside)
       const trial = { history, facts: context.facts, outside }
-      const crashes = checkCrashes(outside, workload.userCode!, definition.limits?.crashes)
+      const crashes = checkCrashes(outside, workload.userCode, definition.limits?.crashes)
       const result = operationsVerdict(module, context, trial, ofInput, crashes.findings)
       const notes = [...(result.notes ?? []), ...ofSinks, ...crashes.notes, ...recoveryVerdict(outside).notes]
       const met = appliedConditions(trial)

@@ -4,7 +4,7 @@
  * experiment runner decides when records are sent and when the processes stop. If the definition omits its feeds (input
  * topics), they are learned from the run.
  */
-import type { ClientContext, PlanFacts, Workload } from '../../../../workloads/contract.ts'
+import type { ClientContext, PlanFacts } from '../../../../workloads/contract.ts'
 import {
   LATE_TOPICS_DUE,
   optionalKey,
@@ -38,6 +38,7 @@ import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts
 import type { Setup } from './setup.ts'
 import { reasonIn } from '../../../../checkers/verdict.ts'
 import { feedIndexOf } from '../../../config/input.ts'
+import type { CommandWorkload, ServiceMembers } from '../../../../workloads/kinds.ts'
 
 /** What the experiment runner needs to know about the service to make its plans. */
 export interface CommandService extends InputDefinition {
@@ -51,9 +52,7 @@ export interface CommandService extends InputDefinition {
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
 }
 
-/** Undefined for any workload but that of a service with a `command`. */
-export const commandOf = (workload: Workload): CommandService | undefined =>
-  workload.command as CommandService | undefined
+export const commandOf = (workload: CommandWorkload): CommandService => workload.command as CommandService
 
 /** The definition, completed with the topics that the service has read in this trial. */
 export const LEARNED = optionalKey<ResolvedService>('service-learned-definition')
@@ -69,17 +68,18 @@ const FIRST_CUT = 10_000
 export function commandWorkload(
   service: Omit<CommandService, 'factsOf'>,
   runtime: CommandRuntime,
-  workloadOf: (definition: ResolvedService) => Workload,
-): Workload {
+  workloadOf: (definition: ResolvedService) => ServiceMembers,
+): CommandWorkload {
   const { definition } = service
-  const { compare: _compare, injectionPoints: _injectionPoints, ...usual } = workloadOf(definition)
+  const usual = workloadOf(definition)
   const learned = (outside: ReadonlyOutside): ResolvedService => LEARNED.in(outside) ?? definition
   // The condition `lateTopics` creates the input topics late. A process may exit until then, and must be restarted.
   const hasLateFeeds = ({ conditions }: PlanFacts): boolean =>
     conditions.lateTopics !== undefined && lateTopicsOf(definition).length === 0
   return {
     ...usual,
-    command: { ...service, factsOf: withTopics => workloadOf(withTopics).facts! } satisfies CommandService,
+    kind: 'command',
+    command: { ...service, factsOf: withTopics => workloadOf(withTopics).facts } satisfies CommandService,
     draw() {
       throw new TrialError(
         'config',
@@ -103,18 +103,18 @@ export function commandWorkload(
     restartsAfter: end =>
       !EXPERIMENT_STATE.in(end.outside).stop.isSettled &&
       // A process that exits whenever it is idle has not failed to start, so it is restarted as during faults.
-      usual.restartsAfter!(end.reason === CLEAN_EXIT || hasLateFeeds(end.facts) ? { ...end, faults: 'active' } : end),
+      usual.restartsAfter(end.reason === CLEAN_EXIT || hasLateFeeds(end.facts) ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { outside } = context
       const { faultFree, uncommitted, unknownReason, stall, commitWait } = EXPERIMENT_STATE.in(outside)
       REAL_TIME_END.set(outside, { faultFree, uncommitted, unknownReason, stall, commitWait })
       return workloadOf(learned(outside)).drain(context)
     },
-    runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck!(history, outside)),
+    runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck(history, outside)),
     check(history, context, outside) {
       const faultFreeUntil = Math.min(context.faultFreeUntil ?? 0, EXPERIMENT_STATE.in(outside).firstCutAt)
       return withMissingValues(
-        workloadOf(learned(outside)).check!(history, { ...context, faultFreeUntil }, outside),
+        workloadOf(learned(outside)).check(history, { ...context, faultFreeUntil }, outside),
         outside,
       )
     },

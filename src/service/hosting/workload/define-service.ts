@@ -3,18 +3,14 @@
  * service unchanged, reference producers fill the topics that it reads, and the verdict checks its side effects.
  */
 import { givenOf } from './given-settings.ts'
-import { awaitLoadedFeeds, FILLER_HOST, withoutLoadedFeeds } from './loaded-feeds.ts'
+import { FILLER_HOST } from './loaded-feeds.ts'
 import { compareContinuedTrial, runToCheck } from './continued-trial.ts'
 import { resolve } from 'node:path'
 import type { GivenSettings } from '../../../config/given-settings.ts'
-import { SERVICE_OPERATOR_HOST } from '../../../config/workload.ts'
 import { isPlainObject } from '../../../base/kinds.ts'
 import { copyOptions } from './copy-options.ts'
-import type { Task } from '../../../base/task.ts'
-import { TrialError } from '../../../base/trial-error.ts'
-import { runClient } from '../../../../workloads/clients/client-script.ts'
-import type { ClientContext, RecordedEvents, UserCode, Workload } from '../../../../workloads/contract.ts'
-import { feederHosts, feederLabels } from '../../../../workloads/user/fed-topics.ts'
+import type { RecordedEvents, UserCode, Workload } from '../../../../workloads/contract.ts'
+import { feederLabels } from '../../../../workloads/user/fed-topics.ts'
 import { callingFolder } from '../../../../workloads/user/scripts/user-place.ts'
 import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkedOptions, checkServiceDefinition } from '../../definition/definition-problems.ts'
@@ -23,21 +19,18 @@ import { withLateFeeds } from '../../definition/feeds/options.ts'
 import { withSamples } from '../../definition/feeds/samples/sampled-input.ts'
 import { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
 import { mergeWrittenFeeds } from '../../definition/feeds/written-feeds.ts'
-import { hasRegistry } from '../registry/addresses.ts'
 import { CALLER_HOST, sentRequests } from '../requests/sent-requests.ts'
 import { commandRuntime } from '../process/command-runtime.ts'
 import { withEnvFiles } from '../process/launch.ts'
 import { Setup } from './setup.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { commandWorkload } from './command-workload.ts'
-import { runCaller } from './run-caller.ts'
 import { drainServices } from './drain-services.ts'
 import { serviceVerdict } from '../../verdict/service-verdict.ts'
 import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../../databases/postgres-host.ts'
 import { STORE_TRIALS, StoreHost } from '../../databases/store-host.ts'
 import { STORES, storesOf } from '../../definition/stores.ts'
-import { HostNames, type Program, programsOf, startOptions } from '../../definition/programs.ts'
-import { runService } from './run-service.ts'
+import { type Program, programsOf } from '../../definition/programs.ts'
 import { SQLITE_DATABASES } from '../../databases/sqlite-databases.ts'
 import { SqliteStart } from '../../databases/sqlite-start.ts'
 import { FIRST_ID } from '../../side-effects.ts'
@@ -50,43 +43,36 @@ import type { SqlRow } from '../../../../workloads/clients/databases/sql-databas
 import { reloadable } from '../../../base/runtime/reload.ts'
 import { serviceInput } from '../../definition/input/service-input.ts'
 import { runUserCheck } from '../../../../workloads/user/scripts/user-check.ts'
-import { resultTopicsOf } from '../../definition/sinks.ts'
 import { observeRun } from '../../verdict/observation/observe-run.ts'
 import { COMPARISON } from '../../verdict/comparison.ts'
 import { compareRun } from '../../verdict/compare-run.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { projectSecrets } from '../secrets/project-secrets.ts'
-import { ProcessPoints } from '../injection/process-points.ts'
 import { factsOf } from './service-facts.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 import { REJECTS_LARGE, rejectsLarge } from '../../verdict/exemptions/large-records.ts'
 import { expireInput } from './expire-input.ts'
 import { withCommandVariants, withVariants } from './variant-workloads.ts'
-import { runOperator } from './run-operator.ts'
-import { partitionName } from '../../../base/names/partition-name.ts'
 import { BASELINE_CALLS } from '../../verdict/api-verdict.ts'
-import { drawService, FEEDERS, writtenTopics } from './draw-service.ts'
+import { drawService, FEEDERS } from './draw-service.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { resolveService } from '../../definition/resolve-service.ts'
 import { RECOVERY_VERDICT } from '../../verdict/progress/recovery.ts'
 import { checkServiceRecovery } from './check-recovery.ts'
-import { RECOVERY_INPUT, stepsOf } from './recovery-steps.ts'
-import { awaitsRecoverySteps } from './send-recovery-steps.ts'
 import { coded, unknownResult } from '../../../../checkers/verdict.ts'
 import { LOST_DEAD_LETTERS, lostDeadLetters } from '../../verdict/ids/lost-dead-letters.ts'
 import { earlyStalls } from '../../verdict/progress/early-stalls.ts'
 import { EARLY_STALLS } from '../../verdict/progress/no-progress.ts'
 import { sentWrites } from '../injection/sent-writes.ts'
 import type { InputDefinition } from '../../definition/input/generate-entity.ts'
-import { isPipelineChecker } from '../../../../workloads/user/scripts/pipeline-checker.ts'
-import { clientsOf, hasOnlyOperations } from '../operations/definition.ts'
-import { ModuleClient } from '../operations/module-client.ts'
+import { clientsOf } from '../operations/definition.ts'
 import { withOperations } from '../operations/with-operations.ts'
 import { DEFAULT_TIME_ZONE } from '../../../simulator/api/node/time-zone.ts'
-import { feedIndexOf } from '../../../config/input.ts'
+import { overwritingSteps } from '../../definition/variants/overwrites.ts'
+import type { EntryWorkload, ServiceMembers, ServiceWorkload, SimulatedService } from '../../../../workloads/kinds.ts'
+import { runHost } from '../run-host.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
-const OTHER_VERSION = 'the plan was made with another version of the definition'
 
 /**
  * Defines a trial of your own service, for `workloads` in `trial.config.ts` or for `runTrials`.
@@ -121,7 +107,7 @@ function definedIn(folder: string, options: ServiceOptions): Workload {
 export const DEFINED_SERVICES = new WeakMap<Workload, { readonly folder: string; readonly options: ServiceOptions }>()
 
 /** @param folder the folder to which the paths of the definition are relative */
-export function serviceIn(folder: string, options: ServiceOptions): Workload {
+export function serviceIn(folder: string, options: ServiceOptions): ServiceWorkload {
   const sampled = withSamples(checkedOptions(options), folder)
   const given = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)
@@ -138,7 +124,7 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const settings = givenOf(definition, folder, warnings)
   const parts = { folder, settings, schemas, programs, postgres, stores, databases, sqlite, setup, hide }
   if (definition.command === undefined)
-    return withVariants(definition, schemas, (own, references) => workloadOf(own, inProcessNode, parts, references))
+    return withVariants(definition, schemas, (own, references) => simulatedService(own, parts, references))
   const runtime = commandRuntime(definition, folder)
   const common = { schemas, folder, programs, setup, cluster: settings.cluster }
   return withCommandVariants(definition, varied =>
@@ -150,13 +136,13 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
         databases: shape => databases.map(one => one.draft(shape)),
       },
       runtime,
-      learned => workloadOf(learned, runtime, parts),
+      learned => serviceMembers(learned, runtime, parts, new SimulatedReferences(learned)),
     ),
   )
 }
 
 /** What is made once for all trials of a definition. */
-interface Parts {
+export interface Parts {
   readonly settings: GivenSettings
   readonly folder: string
   readonly schemas: TopicSchemas
@@ -170,22 +156,18 @@ interface Parts {
   readonly hide: (name: string) => string
 }
 
-function workloadOf(
+function serviceMembers(
   definition: ResolvedService,
   runtime: ServiceRuntime,
   parts: Parts,
-  references = new SimulatedReferences(definition),
-): Workload {
+  references: SimulatedReferences,
+): ServiceMembers {
   const { folder, schemas, programs, postgres, stores, databases, setup, hide } = parts
   const { name } = definition
   const service = { definition, schemas, folder }
-  const entries = new Map(
-    programs.flatMap(({ name: own, definition: { entry } }) => (entry ? [[own, resolve(folder, entry)]] : [])),
-  )
+  const entries = entriesOf(parts)
   const codecs = readableCodecs([...entries.values()])
-  const checksOf = (checked: ResolvedService) =>
-    checksFor({ ...service, definition: checked }, references, entries, hide)
-  const workload: Workload = {
+  return {
     name,
     describes: definition.describes ?? 'a service of your own',
     given: parts.settings,
@@ -200,7 +182,6 @@ function workloadOf(
       StoreHost.throwFailures(stores)
       postgres?.throwFailure()
     },
-    ...(definition.command === undefined && { beforeTrial: runs => references.findLoadedFeeds(runs) }),
     client: context => runHost(definition, runtime, parts, context, references.loadedFeeds),
     drain(context) {
       const surroundings = TrialFeeds.of(definition, schemas, context.operations, context.outside)
@@ -210,8 +191,6 @@ function workloadOf(
     },
     checkers: ['kafka-log'],
     allowed: definition.allowed,
-    isAsync: true,
-    isService: true,
     timeZone: programs[0]?.definition.env?.['TZ'] ?? DEFAULT_TIME_ZONE,
     serviceDefinition: definition,
     userCode: { folder, hosts: hostLabelsOf(programs), firstId: FIRST_ID },
@@ -221,11 +200,34 @@ function workloadOf(
     restartsAfter: end => restartsAfter(programs, end),
     runUserCheck: (history, outside) =>
       runUserCheck(definition, history, outside, { databases: databasesIn(outside), requests: sentRequests(outside) }),
-    injectionPoints: runs => references.injectionPoints(runs, hide, folder),
     facts: factsOf(service, programs, databases, parts.settings.cluster),
     expireInput,
     outageMs: definition.outageMs,
-    ...checksOf(definition),
+    check: checksFor(service, references, entries, hide).check,
+  }
+}
+
+/** By the name of each program, the path of its `entry`. */
+const entriesOf = ({ programs, folder }: Parts): ReadonlyMap<string, string> =>
+  new Map(programs.flatMap(({ name, definition: { entry } }) => (entry ? [[name, resolve(folder, entry)]] : [])))
+
+function simulatedService(
+  definition: ResolvedService,
+  parts: Parts,
+  references: SimulatedReferences,
+): SimulatedService {
+  const { folder, schemas, programs, hide } = parts
+  const service = { definition, schemas, folder }
+  const entries = entriesOf(parts)
+  const checksOf = (checked: ResolvedService) =>
+    checksFor({ ...service, definition: checked }, references, entries, hide)
+  const workload: EntryWorkload = {
+    ...serviceMembers(definition, inProcessNode, parts, references),
+    kind: 'service',
+    beforeTrial: runs => references.findLoadedFeeds(runs),
+    compare: comparerOf(service, references),
+    injectionPoints: runs => references.injectionPoints(runs, hide, folder),
+    overwritingSteps: all => overwritingSteps(definition, references.knownBaseline, all),
     repeatSerially: (trial, runs) => references.repeat(observeRun(definition, trial), runs),
   }
   const clients = clientsOf(definition, programs)
@@ -237,7 +239,7 @@ function checksFor(
   references: SimulatedReferences,
   entries: ReadonlyMap<string, string>,
   hide: (name: string) => string,
-): Required<Pick<Workload, 'compare' | 'check'>> {
+): Pick<EntryWorkload, 'compare' | 'check'> {
   const { definition, folder } = service
   return {
     compare: comparerOf(service, references),
@@ -252,7 +254,7 @@ function checksFor(
   }
 }
 
-function comparerOf(service: InputDefinition, references: SimulatedReferences): NonNullable<Workload['compare']> {
+function comparerOf(service: InputDefinition, references: SimulatedReferences): EntryWorkload['compare'] {
   const { definition } = service
   return async (trial, runs, stateCheck) => {
     if (!trial.isDrained || TRAFFIC.in(trial.outside) === undefined) return
@@ -303,94 +305,4 @@ function databasesIn(outside: ReadonlyOutside): ServiceDatabases {
       return store.query(args)
     },
   }
-}
-
-/**
- * Checks that the plan fits the definition. A send finds its feed by an index, which must still match.
- * @throws TrialError('config')
- */
-function checkSends({ name, feeds }: ResolvedService, { operations }: ClientContext): void {
-  for (const operation of operations)
-    if (operation.f === 'send' && feeds[feedIndexOf(operation)]?.name !== operation.topic)
-      throw new TrialError(
-        'config',
-        `service '${name}' has no topic '${operation.topic}' at feeds[${feedIndexOf(operation)}]`,
-        OTHER_VERSION,
-      )
-}
-
-function* runHost(
-  definition: ResolvedService,
-  runtime: ServiceRuntime,
-  parts: Parts,
-  context: ClientContext,
-  loaded: readonly string[],
-) {
-  const operations = [...context.allOperations, ...stepsOf(RECOVERY_INPUT.in(context.outside)?.series)]
-  const surroundings = TrialFeeds.of(definition, parts.schemas, operations, context.outside)
-  const database = parts.databases.find(({ name: host }) => host === context.env.node)
-  checkSends(definition, context)
-  const sender = withoutLoadedFeeds(context, loaded)
-  if (context.env.node === CALLER_HOST) yield* runCaller(sender, definition, surroundings)
-  else if (context.env.node === SERVICE_OPERATOR_HOST) yield* runOperator(context, definition)
-  else if (!context.operations.some(({ f }) => f === 'run')) {
-    if (context.env.isTraced) surroundings.observeSends(context.env, sender.operations)
-    yield* runClient(sender, surroundings.payload)
-  } else if (database !== undefined) database.run(context, surroundings.seeds)
-  else {
-    yield* awaitLoadedFeeds(context, loaded, surroundings)
-    yield* runProgram(definition, runtime, parts, context)
-  }
-}
-
-function runProgram(
-  definition: ResolvedService,
-  runtime: ServiceRuntime,
-  { programs, folder, sqlite }: Parts,
-  context: ClientContext,
-): Task<void> {
-  const { spec, operations } = context
-  const run = operations.find(operation => operation.f === 'run')!
-  const program = programs.find(({ name }) => name === run.script)
-  if (program === undefined)
-    throw new TrialError('config', `service '${definition.name}' has no program '${run.script}'`, OTHER_VERSION)
-  const brokers = spec.config.bootstrapServers ?? []
-  const stores = storesOf(definition)
-  const databases = [...(definition.postgres === undefined ? [] : [POSTGRES_HOST]), ...stores]
-  const points = ProcessPoints.of(context, definition)
-  const clients = program === programs[0] ? clientsOf(definition, programs) : undefined
-  if ((clients !== undefined && program.hosts.includes(spec.host)) !== (run.recovers === true))
-    throw new TrialError('config', `the clients of service '${definition.name}' differ from its plan`, OTHER_VERSION)
-  // The clients of a generator may read a topic again and again, and their groups have no earlier offsets.
-  const deployment = hasOnlyOperations(definition) ? undefined : run.deployment
-  return runService(runtime, context, {
-    name: program.name,
-    ...startOptions(program.definition, folder, brokers, databases, hasRegistry(definition)),
-    stores,
-    root: folder,
-    hosts: new HostNames(programs, host => context.orchestrator.isServing(host)),
-    gracePeriodMs: program.definition.gracePeriodMs,
-    feeders: [...feederHosts(FEEDERS), CALLER_HOST, SERVICE_OPERATOR_HOST],
-    standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
-    sqlite,
-    latencyBoundMs: definition.resolvedConditions.bounds.latency ?? 0,
-    points,
-    client: run.recovers && new ModuleClient(clients!, context, folder, points),
-    endsWithOperations:
-      hasOnlyOperations(definition) && definition.check === undefined && !definition.checkers?.some(isPipelineChecker),
-    awaitsInput: () => awaitsRecoverySteps(context, definition),
-    expected: {
-      deployment,
-      feeds: definition.feeds,
-      lateTopics: context.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : [name])),
-      addedPartitions: context.allOperations.flatMap(one =>
-        one.f === 'create-partitions' ? partitionName(one.topic, one.count - 1) : [],
-      ),
-      // The trial cannot know which late work a user's check expects, so it waits long.
-      waitsLong: run.deployment !== undefined && (run.waitsLong === true || definition.check !== undefined),
-      checksOnlyCalls: !definition.defaultCheck && definition.check === undefined,
-      expectsRecords: writtenTopics(definition).some(({ name }) => resultTopicsOf(definition).includes(name)),
-    },
-    reads: new Set(definition.feeds.map(topic => topic.name)),
-  })
 }

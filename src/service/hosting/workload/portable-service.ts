@@ -29,6 +29,7 @@ import type { InputOperation } from '../../../config/input.ts'
 import type { History } from '../../../history/operation.ts'
 import type { ServiceOptions } from '../../definition/definition.ts'
 import { DEFINED_SERVICES, serviceIn } from './define-service.ts'
+import { isService } from '../../../config/workload-kind.ts'
 
 type Group = readonly InputOperation[]
 
@@ -59,7 +60,7 @@ export type ClosureCall = readonly [name: keyof Closures, ...given: unknown[]]
 /** @returns why the trials of the workload can only run in this thread, if that is so */
 export function shareService(workload: Workload): SharedService | string {
   const defined = DEFINED_SERVICES.get(workload)
-  if (defined === undefined) return workload.isService === true ? 'it is a changed copy' : 'its clients are functions'
+  if (defined === undefined) return isService(workload) ? 'it is a changed copy' : 'its clients are functions'
   const { generator, checkers, ...options } = defined.options
   const ofCheckers = checkers?.map(portableChecker)
   const why = whyNotData({ ...options, checkers: ofCheckers?.map(({ data }) => data) }, '')
@@ -102,7 +103,8 @@ function whyNotData(value: unknown, path: string): string | undefined {
 }
 
 /** No call leaves any state behind, so the order in which the workers call changes no result. */
-function closuresOf({ generated }: Workload, checkers: readonly WorkloadChecker[]) {
+function closuresOf(workload: Workload, checkers: readonly WorkloadChecker[]) {
+  const generated = workload.kind === 'module' ? workload.generated : undefined
   const checkerAt = (index: number): HistoryChecker => checkers[index] as HistoryChecker
   return {
     generate: generated?.generate as NonNullable<typeof generated>['generate'],

@@ -2,7 +2,6 @@
  * Gives a service a workload for each input variant: the user's input with one change, such as records that share a
  * key. The workloads share the service's databases and modules.
  */
-import type { InputVariants, Workload } from '../../../../workloads/contract.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { hasVariants } from '../../definition/feeds/variant-options.ts'
 import { observeRun } from '../../verdict/observation/observe-run.ts'
@@ -18,16 +17,25 @@ import { SimulatedReferences, SHORT_BASELINE_STEPS } from './simulated-reference
 import { coded, unknownResult } from '../../../../checkers/verdict.ts'
 import { isMixed } from '../../../config/variants.ts'
 import { chooseCollisions } from '../../definition/variants/choose-collisions.ts'
+import { hasCommand } from '../../../config/workload-kind.ts'
+import type {
+  CommandWorkload,
+  InputVariants,
+  ServiceWorkload,
+  SimulatedService,
+  SimulatedVariants,
+} from '../../../../workloads/kinds.ts'
 
-type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => Workload
+type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => SimulatedService
 
 /** Returns the workload of a simulated service. */
-export function withVariants(definition: ResolvedService, schemas: TopicSchemas, workloadOf: WorkloadOf): Workload {
+export function withVariants(
+  definition: ResolvedService,
+  schemas: TopicSchemas,
+  workloadOf: WorkloadOf,
+): SimulatedService {
   const plain = new SimulatedReferences(definition)
-  const given: Workload = {
-    ...workloadOf(definition, plain),
-    overwritingSteps: all => overwritingSteps(definition, plain.knownBaseline, all),
-  }
+  const given = workloadOf(definition, plain)
   if (!hasVariants(definition)) return given
   let names: readonly string[] | undefined
   let pairs: readonly string[] | undefined
@@ -38,7 +46,7 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
     const own = simulated(service, references, workloadOf(service.definition, references))
     return { service, references, workload: asVariant(own, service.name, variants) }
   })
-  const variants: Required<InputVariants> = {
+  const variants: SimulatedVariants = {
     names({ guards = [] }) {
       const baseline = plain.knownBaseline
       if (baseline === undefined || baseline.isStuck) return []
@@ -56,7 +64,7 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
     workload: name => (name === undefined ? workload : varied(name)?.workload),
     async whyDropped(name, runsOf, isBrief) {
       const { service, references, workload: own } = varied(name)!
-      const steps = isBrief ? own.facts!.smallInput : undefined
+      const steps = isBrief ? own.facts.smallInput : undefined
       const run = () => (steps ? references.briefBaseline(runsOf(own), steps) : references.baseline(runsOf(own)))
       return service.whyDropped(schemas, await plain.baseline(runsOf(workload)), run)
     },
@@ -69,20 +77,20 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
       return hidesLosses(definition, baselineOf(single), baselineOf(name), isStep)
     },
   }
-  const workload: Workload = { ...given, variants }
+  const workload: SimulatedService = { ...given, variants }
   return workload
 }
 
 /** Returns the workload of a service with a `command`. Its sweep chooses the variants, and makes their baselines. */
 export function withCommandVariants(
   definition: ResolvedService,
-  workloadOf: (varied?: VariedService) => Workload,
-): Workload {
+  workloadOf: (varied?: VariedService) => CommandWorkload,
+): CommandWorkload {
   // Only the default check makes the reference runs that tell whether the service rejects a variant.
   if (!hasVariants(definition) || !definition.defaultCheck) return workloadOf()
   const varied = byName(definition, service => asVariant(workloadOf(service), service.name, variants))
-  const variants: InputVariants = { workload: name => (name === undefined ? workload : varied(name)) }
-  const workload: Workload = { ...workloadOf(), variants }
+  const variants: InputVariants<CommandWorkload> = { workload: name => (name === undefined ? workload : varied(name)) }
+  const workload: CommandWorkload = { ...workloadOf(), variants }
   return workload
 }
 
@@ -97,14 +105,18 @@ function byName<T>(definition: ResolvedService, build: (service: VariedService) 
   }
 }
 
-function simulated(service: VariedService, references: SimulatedReferences, workload: Workload): Workload {
-  const usual = workload.input!
+function simulated(
+  service: VariedService,
+  references: SimulatedReferences,
+  workload: SimulatedService,
+): SimulatedService {
+  const usual = workload.input
   return {
     ...workload,
     input: { ...usual, generate: (all, seed) => usual.generate(service.variation.arrange?.(all) ?? all, seed) },
     overwritingSteps: all => overwritingSteps(service.definition, references.knownBaseline, all, service.name),
     async compare(trial, runs, stateCheck) {
-      await workload.compare!(trial, runs, stateCheck)
+      await workload.compare(trial, runs, stateCheck)
       const found = COMPARISON.in(trial.outside)
       if (found === undefined) return
       const run = observeRun(service.definition, trial)
@@ -114,7 +126,7 @@ function simulated(service: VariedService, references: SimulatedReferences, work
 }
 
 /** A trial of the returned workload is unknown if the service rejects its input. */
-function asVariant(workload: Workload, variant: string, variants: InputVariants): Workload {
+function asVariant<W extends ServiceWorkload>(workload: W, variant: string, variants: W['variants']): W {
   return {
     ...workload,
     variant,
@@ -122,9 +134,9 @@ function asVariant(workload: Workload, variant: string, variants: InputVariants)
     check(history, context, outside) {
       const comparison = COMPARISON.in(outside)
       // Real processes get no reference runs if they have not finished the records before the first fault.
-      const hasFailedEarly = comparison === undefined && workload.command !== undefined
+      const hasFailedEarly = comparison === undefined && hasCommand(workload)
       const why = hasFailedEarly ? 'the service does not finish it without faults' : comparison?.variantRejection
-      if (why === undefined) return workload.check!(history, context, outside)
+      if (why === undefined) return workload.check(history, context, outside)
       return unknownResult(workload.name, coded('variant-rejected', `the input variant cannot be checked: ${why}`))
     },
   }

@@ -14,6 +14,7 @@ import type { ProcessBaseline } from '../traffic/process-baseline.ts'
 import type { RecordWaits } from './record-waits.ts'
 import { FIRST_COMMIT_MS, FIRST_WRITE_MS, LATE_WORK_MS, scaledTimeout } from '../wait-limits.ts'
 import { isInCrashLoop, watchStall } from './watch-stall.ts'
+import { asService } from '../../../../workloads/kinds.ts'
 
 export class EnvironmentChanges {
   private readonly waits: RecordWaits
@@ -106,7 +107,7 @@ export class EnvironmentChanges {
 
   private async stopDatabases(ms: Millis): Promise<void> {
     const { cluster } = this.waits
-    for (const host of cluster.trial.workload.facts!.databases)
+    for (const host of asService(cluster.trial.workload)?.facts.databases ?? [])
       if (!injectActions(cluster, [killOf({ host }, msToUs(ms))]))
         this.waits.giveUp('condition-not-met', `${host} could not be stopped`)
     // A service may refuse requests until it reconnects. Its backoff can be as long as the outage, so the wait doubles.

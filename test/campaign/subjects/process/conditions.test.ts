@@ -32,6 +32,7 @@ import type { TrialSummary } from '../../../../src/campaign/subjects/trial-summa
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { NIGHTLY, variants } from '../../../long.ts'
+import { ofCommand } from '../../../workloads/of-kind.ts'
 
 const BATCHER = fileURLToPath(new URL('../../../service/programs/real-batcher.cjs', import.meta.url))
 const COMMAND_CONDITIONS = CATALOGUE.flatMap(({ name, runtimes }) => (runtimes.includes('command') ? name : []))
@@ -54,7 +55,7 @@ const batcher = (mistake = '', fields: Fields = {}) =>
 describe('the token of a run under conditions', () => {
   it('keeps the conditions and records', () => {
     const conditions = { backlog: 5, fullBatches: 4, brokenRecords: 1, abortedRecords: 1, repeatedEvents: 1 }
-    const input = generateBatches(commandOf(batcher())!, 'a', 1, conditions)
+    const input = generateBatches(commandOf(ofCommand(batcher())), 'a', 1, conditions)
     const ids = allInputOf(input).map(({ id }) => id)
     expect(ids).toEqual(ids.toSorted((a, b) => a - b))
     const pinned = { workload: 'batcher', anomaly: 'never-handled', instances: 1, experiments: [[]], input, conditions }
@@ -75,7 +76,7 @@ describe('the token of a run under conditions', () => {
 
 describe('the input under conditions', () => {
   function planOf(conditions: Conditions, fields: Fields = {}, seed = 'a') {
-    const service = commandOf(batcher('', fields))!
+    const service = commandOf(ofCommand(batcher('', fields)))
     return processPlan(service, { seed, feeds: service.definition.feeds, instances: 1, experiments: 5, conditions })
   }
 
@@ -175,8 +176,8 @@ const MISTAKES: readonly Mistake[] = [
 
 describe.skipIf(process.platform === 'win32')('a real process', () => {
   async function runnerOf({ mistake, experiment = [], fields }: Mistake) {
-    const workload = batcher(mistake, fields)
-    const service = commandOf(workload)!
+    const workload = ofCommand(batcher(mistake, fields))
+    const service = commandOf(workload)
     const network = await chooseNetwork(service, {}, () => {})
     const common = { seed: 'a', feeds: service.definition.feeds, network, references: new ProcessReferences(workload) }
     return (conditions: Conditions, baseline?: ProcessRun['baseline']) =>
@@ -215,7 +216,10 @@ describe.skipIf(process.platform === 'win32')('a sweep with conditions', NIGHTLY
     const reports = { out: emptyFolder(), writesReports: true, keepsTraces: false, configFile: undefined, words: [] }
     const run = { ...reports, seed: 'a', faults: BASIC_FAULTS, switches: {}, ...options }
     let summary!: Omit<TrialSummary, 'index'>
-    await runSubjects([processSubject(batcher(mistake, fields), run, output as never, own => (summary = own))], limits)
+    await runSubjects(
+      [processSubject(ofCommand(batcher(mistake, fields)), run, output as never, own => (summary = own))],
+      limits,
+    )
     return summary
   }
 

@@ -16,6 +16,7 @@ import { type ReferenceInput, type ReferenceRun, runReference } from '../../../.
 import type { FinishedExperiment } from '../../../../src/trial/process/experiments/running-experiment.ts'
 import { TimeReserve } from '../../../../src/campaign/subjects/process/time-reserve.ts'
 import { LONG } from '../../../long.ts'
+import { ofCommand } from '../../../workloads/of-kind.ts'
 
 const TOTALS = fileURLToPath(new URL('../../../service/programs/real-totals.cjs', import.meta.url))
 
@@ -80,8 +81,8 @@ describe.skipIf(process.platform === 'win32')('a reference run of a service that
   ])('has the whole result if the service %s at SIGTERM', async (atStop, isSentAtStop) => {
     const feeds = [{ name: 'orders' }]
     const command = [process.execPath, TOTALS]
-    const workload = defineService({ name: 'totals', command, feeds, env: { AT_STOP: atStop } })
-    const service = commandOf(workload)!
+    const workload = ofCommand(defineService({ name: 'totals', command, feeds, env: { AT_STOP: atStop } }))
+    const service = commandOf(workload)
     const baselineWrites = new Map([['orders', ['after Produce totals (no id)']]])
     const baseline = { commitMs: 10_000, writeDelayMs: 10_000, baselineWrites } as unknown as ProcessBaseline
     const network = await chooseNetwork(service, {}, () => {})

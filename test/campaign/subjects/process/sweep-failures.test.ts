@@ -17,6 +17,7 @@ import { withUnawaitedFirst } from '../../../../src/trial/process/traffic/proces
 import type { ProcessRun } from '../../../../src/trial/process/run-processes.ts'
 import { SweepFailures } from '../../../../src/campaign/subjects/process/sweep-failures.ts'
 import { failuresOf } from '../../../../src/campaign/subjects/process/sweep-results.ts'
+import { ofCommand } from '../../../workloads/of-kind.ts'
 
 const KILL = [{ fault: 'kill', point: 'before Produce copies' }] as const
 const LOSS = { anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic copies'] } }
@@ -30,7 +31,7 @@ function runWith(finding: object | undefined, input?: unknown): ProcessRun {
   return { finished, input, instances: 2, result, plan: {}, outside: new Map() } as never
 }
 
-const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] })
+const workload = ofCommand(defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] }))
 const REBUILDING = new TrialError('config', 'the program does not exist')
 
 function sweep(isLate: boolean, confirmMs = Infinity) {

@@ -4,6 +4,7 @@ import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects
 import { ProcessSubject } from '../../../../src/campaign/subjects/process/process-subject.ts'
 import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { TrialError } from '../../../../src/base/trial-error.ts'
+import { ofCommand } from '../../../workloads/of-kind.ts'
 
 const KILL = [{ fault: 'kill', point: 'before Produce copies' }] as const
 const LOSS = { anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic copies'] } }
@@ -16,7 +17,7 @@ const BASELINE = {
   groupTimeoutsMs: [],
 }
 const TOKEN = { only: { instances: 2, experiments: [KILL, KILL, KILL] } }
-const workload = defineService({ name: 'a', command: ['java'], feeds: [{ name: 'orders' }] })
+const workload = ofCommand(defineService({ name: 'a', command: ['java'], feeds: [{ name: 'orders' }] }))
 
 /** @param verdict `learns` is a valid run without an experiment */
 const runWith = (verdict: string) => ({

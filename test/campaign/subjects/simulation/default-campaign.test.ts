@@ -14,6 +14,7 @@ import { TrialStages } from '../../../../src/campaign/subjects/simulation/trial-
 import type { Workload } from '../../../../workloads/contract.ts'
 import { LONG, oneIn } from '../../../long.ts'
 import { scheduledRuns } from '../../../service/definition/variants/scheduled-runs.ts'
+import { NO_VARIANTS, ofService, ofSimulated } from '../../../workloads/of-kind.ts'
 
 const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'orders' }
 const OPTIONS = { generate, baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1, endsWithSchedule: true }
@@ -24,18 +25,16 @@ const GENERATED = { generator: fc.constant({ f: 'generate' }), check: () => true
 function serviceWith(writes: number, more: Partial<ServiceOptions>): Workload {
   const names = Array.from({ length: writes }, (_, nth) => `before Produce topic-${nth}`)
   const points = names.map(name => ({ ...pointOfName(name), count: 1, messages: 1 }))
-  const { variants: _, ...service } = defineService({
+  const service = defineService({
     name: 'orders',
     entry: '../../../service/programs/operations.mjs',
     ...more,
   })
-  return { ...service, variants: NO_VARIANTS, injectionPoints: async () => ({ points, commitsByTimer: false }) }
-}
-const NO_VARIANTS: NonNullable<Workload['variants']> = {
-  names: () => [],
-  workload: () => undefined,
-  whyDropped: async () => undefined,
-  hidesLosses: () => false,
+  return {
+    ...ofSimulated(service),
+    variants: NO_VARIANTS,
+    injectionPoints: async () => ({ points, commitsByTimer: false }),
+  }
 }
 
 async function wholeSchedule(workload: Workload) {
@@ -59,7 +58,7 @@ it.each([
     const job = { index: scheduled.turn, seed: scheduled.run.seed, workload: workload.name }
     let origin: CheckedRun['origin'] | undefined
     const host = { onFailure: async () => false, onExecution() {}, onOrigin: (one: typeof origin) => (origin = one) }
-    const list = new RunList(workload.facts!.conditions)
+    const list = new RunList(ofService(workload).facts.conditions)
     const context = { job, workload, options: OPTIONS, list, host, checkOptions: { shrinkBudget: 0 } }
     const stages = new TrialStages(context)
     const { plan } = (await runInputs(

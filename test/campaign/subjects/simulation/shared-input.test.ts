@@ -14,6 +14,7 @@ import type { TrialRun } from '../../../../src/campaign/subjects/simulation/tria
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { serialSteps } from '../../../../src/trial/users/serial-plan.ts'
 import { LONG } from '../../../long.ts'
+import { ofSimulated } from '../../../workloads/of-kind.ts'
 
 const generate = { ...DEFAULT_GENERATE_OPTIONS, families: ALL_FAMILIES }
 const OPTIONS = { generate, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1, baseSeed: 'a' }
@@ -39,7 +40,7 @@ it('keeps the input of a user who has chosen its size', () => {
   const sized = { ...OPTIONS, generate: { ...generate, operations: 50 } }
   expect(choiceAt(20, experimentOf(KILL), service({ records: [50, 50] }))).toEqual({})
   expect(choiceAt(20, experimentOf(KILL), service(), sized)).toEqual({})
-  expect(withProbeInput({ scenario: KILL }, sized, service())).toEqual({ scenario: KILL })
+  expect(withProbeInput({ scenario: KILL }, sized, ofSimulated(service()))).toEqual({ scenario: KILL })
 })
 
 it('keeps a large input for the first trials, for pauses, and for some random trials', () => {
@@ -62,7 +63,7 @@ it('gives later experiments small batches, and few records unless their variant 
 
 it('gives a probe and its control run the same number of records', () => {
   const choices: TrialChoice[] = [{ scenario: [] }, { scenario: KILL, variant: 'entities', conditions: { ordered: 1 } }]
-  expect(choices.map(choice => withProbeInput(choice, OPTIONS, service()).operations)).toEqual([14, 14])
+  expect(choices.map(choice => withProbeInput(choice, OPTIONS, ofSimulated(service())).operations)).toEqual([14, 14])
 })
 
 it('gives two experiments the same few records, and names them in the command and the seed', LONG, async () => {

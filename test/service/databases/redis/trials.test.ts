@@ -8,13 +8,14 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { STORE_TRIALS } from '../../../../src/service/databases/store-host.ts'
 import { runControl, runTrial } from '../../../../src/trial/run-plan.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
+import { ofService } from '../../../workloads/of-kind.ts'
 
 const FEED = { name: 'orders', partitions: 1, value: (id: number) => ({ id }) }
 
 function claimer(MODE: string, more: Partial<ServiceOptions> = {}) {
   const entry = '../../programs/claimer.cjs'
   const base = { name: 'claimer', entry, instances: 1, env: { MODE }, feeds: [FEED], records: [3, 3] } as const
-  const workload = defineService({ ...base, redis: true, ...more })
+  const workload = ofService(defineService({ ...base, redis: true, ...more }))
   return { workload, plan: generatePlan('x', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, workload) }
 }
 
@@ -80,7 +81,7 @@ describe('a service with Redis', LONG, () => {
   it('has the version of its server in the plan, and a replay names another', () => {
     const { workload, plan } = claimer('claims')
     const older = plan.operations.map(one => (one.client === 'redis' ? { ...one, version: 'Redis 1.2.3' } : one))
-    expect(workload.differences!(plan.operations)).toEqual([])
-    expect(workload.differences!(older)).toEqual([expect.stringMatching(/Redis 1\.2\.3.*(?:Redis|Valkey) \d/)])
+    expect(workload.differences(plan.operations)).toEqual([])
+    expect(workload.differences(older)).toEqual([expect.stringMatching(/Redis 1\.2\.3.*(?:Redis|Valkey) \d/)])
   })
 })

@@ -21,6 +21,7 @@ import { serviceIn } from '../../../../src/service/hosting/workload/define-servi
 import { hasChangedArbitraries } from '../../../../src/plan/shrink/shrink-values.ts'
 import { missedSinks, requiredSinks } from '../../../../src/service/verdict/baseline/required-sinks.ts'
 import { stepIn } from '../../verdict/model-service.ts'
+import { ofUser } from '../../../workloads/of-kind.ts'
 
 type Value = { readonly id: number; readonly cents: number; readonly type?: string }
 
@@ -39,7 +40,7 @@ async function shrunk(
 ) {
   const fails = ({ operations }: Plan): boolean => inputGroups(operations).some(group => isBad(valuesIn(group)))
   expect(fails(plan)).toBe(true)
-  return shrinkWithInput(plan, workload.input!, { budget, fails })
+  return shrinkWithInput(plan, ofUser(workload).input, { budget, fails })
 }
 
 describe('generated values', () => {
@@ -98,10 +99,9 @@ describe('generated values', () => {
   it('stay as they are if the arbitrary has changed', async () => {
     const stored = planOf(wallet())
     const changed = wallet(withFeed({ value: (id: number) => event(id).map(one => ({ ...one, added: 1 })) }))
-    expect([wallet(), changed].map(({ input }) => hasChangedArbitraries(stored.operations, input!))).toEqual([
-      false,
-      true,
-    ])
+    expect([wallet(), changed].map(ofUser).map(({ input }) => hasChangedArbitraries(stored.operations, input))).toEqual(
+      [false, true],
+    )
     const { plan } = await shrunk(changed, () => true, stored)
     expect(valuesIn(stored.operations)).toContainEqual(valuesIn(plan.operations)[0])
   })

@@ -22,6 +22,7 @@ import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { planOfSeed } from '../../../../src/trial/users/scenario-trial.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
 import { LONG } from '../../../long.ts'
+import { ofCommand, ofService } from '../../../workloads/of-kind.ts'
 
 const file = './bookings.jsonl'
 const amounts = ['value.cents']
@@ -54,7 +55,7 @@ interface Sent {
 }
 
 function inputOf(variant?: string, more?: Partial<ServiceOptions>) {
-  const workload = inVariant(service(more), variant)
+  const workload = ofService(inVariant(service(more), variant))
   const definition = workload.serviceDefinition as ResolvedService
   const { operations } = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, operations: 100 }, workload)
   const entities = inputGroups(operations.filter(isEntityStep)).map(steps =>
@@ -122,17 +123,19 @@ it('finds the entity of a row that has only a second shared value', () => {
 })
 
 function stepsOfProcesses(conditions: Conditions) {
-  const workload = defineService({
-    name: 'a',
-    command: ['node', 'main.js'],
-    feeds: [BOOKINGS, REFUNDS],
-    ...stepsOf(1, 2, 3),
-  })
-  const command = commandOf(workload)!
+  const workload = ofCommand(
+    defineService({
+      name: 'a',
+      command: ['node', 'main.js'],
+      feeds: [BOOKINGS, REFUNDS],
+      ...stepsOf(1, 2, 3),
+    }),
+  )
+  const command = commandOf(workload)
   const plan = { ...generatePlan('a', DEFAULT_GENERATE_OPTIONS, service()), conditions }
   const batches = applyConditionsToBatches(generateBatches(command, 'a', 1, conditions), {
     ...command,
-    facts: workload.facts!,
+    facts: workload.facts,
     plan,
   })
   return batches

@@ -20,6 +20,7 @@ import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 import { event, paysOnce, planOf, recordsOf, WALLET, wallet } from './wallet.ts'
+import { ofCommand, ofUser } from '../../../workloads/of-kind.ts'
 
 async function runWithoutFaults(options: Partial<ServiceOptions>) {
   let trial!: JudgedTrial
@@ -92,7 +93,7 @@ it('has no verdict if the service refuses one kind of step', NIGHTLY, async () =
 })
 
 it('shrinks to one record and one fault, which still fail after the arbitrary has changed', NIGHTLY, async () => {
-  const workload = wallet({ defaultCheck: false, check: paysOnce, records: [8, 8] })
+  const workload = ofUser(wallet({ defaultCheck: false, check: paysOnce, records: [8, 8] }))
   const { plan, finding, result } = (await checkPlan(planOf(workload, 'c'), workload, { shrinkBudget: 200 })).failure!
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one).value)).toMatchObject([
     { cents: 50, note: '' },
@@ -149,10 +150,14 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
     instances: 1,
     experiments: [[{ fault: 'kill', point: 'after Produce transfers for events' }] as const],
   }
-  const first = new ProcessSubject(service(50), { ...options, switches: {}, only })
+  const first = new ProcessSubject(ofCommand(service(50)), { ...options, switches: {}, only })
   await runSubjects([first], {})
   const run = first.runs.at(-1)!
   const token = experimentToken({ workload: 'wallet', anomaly: 'check-failed', ...only, input: run.input })
-  const again = new ProcessSubject(service(0), { ...options, switches: {}, only: readExperimentToken(token) })
+  const again = new ProcessSubject(ofCommand(service(0)), {
+    ...options,
+    switches: {},
+    only: readExperimentToken(token),
+  })
   expect(await runSubjects([again], {})).toMatchObject([{ verdict: 'invalid' }])
 })

@@ -15,6 +15,7 @@ import { collisionsOf, whyDropped } from '../../../../src/trial/users/input-vari
 import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
 import { LONG } from '../../../long.ts'
+import { ofService, ofSimulated } from '../../../workloads/of-kind.ts'
 
 const UPSERTS = 'upserts:value.shop,value.sku@1'
 const COLLISIONS = 'collisions:value.shop,value.sku'
@@ -38,7 +39,7 @@ const planOf = (workload: Workload, variant: string) =>
   generatePlan('1', { ...DEFAULT_GENERATE_OPTIONS, workload: 'prices', families: [], variant }, workload)
 
 it('sends each ordered pair of a change and a deletion to one row, at once and apart', () => {
-  const workload = inVariant(prices(), COLLISIONS)
+  const workload = ofService(inVariant(prices(), COLLISIONS))
   const [feed] = (workload.serviceDefinition as ResolvedService).feeds
   const records = planOf(workload, COLLISIONS).operations.flatMap(send => {
     if (send.f !== 'send') return []
@@ -54,12 +55,14 @@ it('sends each ordered pair of a change and a deletion to one row, at once and a
 
 it('sends a tombstone among the samples only as a later step of an entity', () => {
   const numbers = (workload: Workload) =>
-    loadedSamplesOf((workload.serviceDefinition as ResolvedService).feeds[0]!)!.samples.map(({ number }) => number)
+    loadedSamplesOf((ofService(workload).serviceDefinition as ResolvedService).feeds[0]!)!.samples.map(
+      ({ number }) => number,
+    )
   expect([numbers(prices()), numbers(prices('', { entities: [] }))]).toEqual([[1, 2], [1]])
 })
 
 it('requires second changes, and other pairs only if the definition states them', () => {
-  const unstated = (variant: string, more = {}) => unstatedOf(prices('', more).facts!.conditions, { variant })
+  const unstated = (variant: string, more = {}) => unstatedOf(ofService(prices('', more)).facts.conditions, { variant })
   expect(unstated(UPSERTS)).toEqual([])
   expect(unstated(COLLISIONS)).toEqual([`variants: { '${COLLISIONS}': true }`])
   expect(unstated(COLLISIONS, { variants: { [COLLISIONS]: true } })).toEqual([])
@@ -70,7 +73,7 @@ it.each([
   ['keeps-first', 'invalid', 'invalid'],
   ['deletes-last', 'valid', 'invalid'],
 ])('with the mistake "%s", second changes are %s, and all pairs are %s', LONG, async (mistake, ...verdicts) => {
-  const given = prices(mistake)
+  const given = ofSimulated(prices(mistake))
   expect([await collisionsOf(given, true), await collisionsOf(given, false)]).toEqual([[UPSERTS], [COLLISIONS]])
   for (const [at, variant] of [UPSERTS, COLLISIONS].entries()) {
     const workload = inVariant(given, variant)

@@ -12,9 +12,10 @@ import { bytesOf } from '../../../../workloads/user/input/stored-data.ts'
 import { ORDERS, PAYMENTS, stockroom, TRANSFERS } from './stockroom.ts'
 import type { ResolvedService } from '../../../../src/service/definition/resolved-service.ts'
 import { feedIndexOf } from '../../../../src/config/input.ts'
+import { ofService, ofSimulated } from '../../../workloads/of-kind.ts'
 
 function inputOf(variant: string, options?: Partial<ServiceOptions>) {
-  const workload = inVariant(stockroom(options), variant)
+  const workload = ofService(inVariant(stockroom(options), variant))
   const definition = workload.serviceDefinition as ResolvedService
   const { operations } = baselinePlan(workload, 40)
   const records = operations.flatMap(send => {
@@ -86,7 +87,7 @@ const order = (id: number) => ({ orderId: `o-${id}`, sku: `s-${id}` })
 
 it('shares a field in the bodies of requests, unless their path has it', () => {
   const requests = [{ path: (id: number) => `/orders/o-${id}`, body: order, vary: true }]
-  const { variants } = stockroom({ feeds: [], writes: [{ name: 'orders' }], requests })
+  const { variants } = ofSimulated(stockroom({ feeds: [], writes: [{ name: 'orders' }], requests }))
   const { body } = (variants!.workload('shared:value.sku')!.serviceDefinition as ResolvedService).requests![0]!
   expect((body as typeof order)(FIRST_ID + 1)).toEqual({ orderId: 'o-1000001', sku: 's-8000000' })
   expect(variants!.workload('shared:value.orderId')).toBeUndefined()

@@ -28,6 +28,8 @@ import { LONG, NIGHTLY } from '../../../long.ts'
 import { stockroom } from './stockroom.ts'
 import { variedDefinition } from '../../../../src/service/definition/variants/variation.ts'
 import { feedIndexOf } from '../../../../src/config/input.ts'
+import { NO_VARIANTS, ofService, ofSimulated, withoutPoints } from '../../../workloads/of-kind.ts'
+import type { SimulatedService, SimulatedVariants } from '../../../../workloads/kinds.ts'
 
 const file = './samples.jsonl'
 const postgres = {
@@ -69,7 +71,7 @@ const calmPlan = (workload: Workload, variant: string, seed: string): Plan =>
   generatePlan(seed, { ...OPTIONS, families: [], variant }, workload)
 
 function recordsOf(workload: Workload, { variant, operations }: Plan) {
-  const definition = inVariant(workload, variant).serviceDefinition as ResolvedService & SeededDefinition
+  const definition = ofService(inVariant(workload, variant)).serviceDefinition as ResolvedService & SeededDefinition
   const records = operations.flatMap(send => {
     if (send.f !== 'send') return []
     const value = partOf(definition.feeds[feedIndexOf(send)]!, 'value', FIRST_ID + send.id, send.key) as Record<
@@ -98,7 +100,7 @@ describe.each(['1', '2', '3', '4'])('the plan of seed %s', seed => {
   })
 
   it('sends the first requests that a fault can hit one after the other, and later ones together', () => {
-    const workload = withRoute()
+    const workload = ofService(withRoute())
     const { isSpared } = inVariant(workload, SHARED).serviceDefinition as SeededDefinition
     const targets = calmPlan(workload, SHARED, seed).operations.filter(
       one => one.f === 'request' && !isSpared!(one.route, FIRST_ID + one.id),
@@ -132,7 +134,7 @@ it.each([
   ['version', 1],
   ['balance', 0],
 ] as const)('knows whether the steps of a %s have an id of their own', (keeps, expected) => {
-  const definition = accounts(keeps).serviceDefinition as ResolvedService
+  const definition = ofService(accounts(keeps)).serviceDefinition as ResolvedService
   const input = { definition, templates: Template.allOf(definition) }
   const ids = [operationIdOf({ entity: 0, step: 1 }), SINGLE_IDS.first].map(id => FIRST_ID + id)
   const { originOf } = variedDefinition(input, variationOf(input, SHARED)!)
@@ -147,26 +149,26 @@ it('names only the part that a failure needs', async () => {
 
 it('leaves out the id of an event without a note', NIGHTLY, async () => {
   const { mixed, dropped, others, updates } = await experimentInputs(
-    stockroom({ variants: { 'shared:value.sku': false } }),
+    ofSimulated(stockroom({ variants: { 'shared:value.sku': false } })),
   )
   expect([dropped, others, updates]).toEqual([{}, ['small-seeds'], []])
   expect(mixed).toBe('mixed:value:value.quantity=40+large-amounts')
 })
 
 /** Replaces the baselines of a service whose only variant is `large-amounts`. */
-function withBaselines(whyDropped: (name: string) => string | undefined): Workload {
-  const { injectionPoints: _, variants: real, ...workload } = accounts('balance')
-  const variants: NonNullable<Workload['variants']> = {
+function withBaselines(whyDropped: (name: string) => string | undefined): SimulatedService {
+  const { variants: real, ...workload } = withoutPoints(accounts('balance'))
+  const variants: SimulatedVariants = {
+    ...NO_VARIANTS,
     names: () => ['large-amounts'],
     workload: name => ({ ...workload, variants, ...(name && { variant: real!.workload(name)!.variant! }) }),
     whyDropped: async name => whyDropped(name),
-    hidesLosses: () => false,
   }
   return { ...workload, variants }
 }
 
 it('gives a variant trials of its own if the service only refuses it as a part', async () => {
-  const workload = withBaselines(name => (name.startsWith('mixed:') ? 'refused' : undefined))
+  const workload = ofSimulated(withBaselines(name => (name.startsWith('mixed:') ? 'refused' : undefined)))
   expect(await experimentInputs(workload)).toMatchObject({ mixed: undefined, others: ['large-amounts'] })
 })
 
@@ -213,7 +215,7 @@ for (const [keeps, fault, tags] of [
   })
 
 it('also hits a single record if a later step would overwrite the loss', LONG, async () => {
-  const workload = accounts('copy', 'yes')
+  const workload = ofSimulated(accounts('copy', 'yes'))
   expect((await experimentInputs(workload)).all).toEqual([undefined, expect.stringContaining(SHARED)])
   const { failure, experiment } = await runTrialOf(workload, '1', { families: [], experiments: ['kill'] })
   expect(experiment!.points.filter(point => point.startsWith('before PUT'))).toEqual(['before PUT /accounts/a-{id}'])
@@ -221,11 +223,11 @@ it('also hits a single record if a later step would overwrite the loss', LONG, a
 })
 
 it('needs no second run if each step adds to its entity', NIGHTLY, async () => {
-  expect((await experimentInputs(accounts('balance'))).all).toEqual([`${SHARED}+large-amounts`])
+  expect((await experimentInputs(ofSimulated(accounts('balance')))).all).toEqual([`${SHARED}+large-amounts`])
 })
 
 it('finds by default that an entity loses its later steps after an error at the second write', LONG, async () => {
-  const workload = accounts('mirror', 'yes', { instances: 1 })
+  const workload = ofSimulated(accounts('mirror', 'yes', { instances: 1 }))
   const options = { generate: OPTIONS, baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
   expect((await experimentInputs(workload)).all).toEqual([undefined, expect.stringContaining(SHARED)])
   const refusals = (await scheduledRuns(workload, options, 50)).filter(({ run }) => {

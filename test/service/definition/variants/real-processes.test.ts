@@ -25,6 +25,7 @@ import { inVariant } from '../../../../workloads/in-variant.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 import { ORDERS } from './stockroom.ts'
 import { viewsOf } from '../../../../src/plan/conditions/list-views.ts'
+import { ofCommand } from '../../../workloads/of-kind.ts'
 
 const OPTIONS: SweepOptions = { seed: 'a', faults: [], switches: {} }
 const MIXED = 'mixed:shared:value.sku+large-amounts'
@@ -44,7 +45,7 @@ const stock = ({ env, ...options }: Partial<ServiceOptions> = {}) =>
   })
 
 function inputOf(variant: string, options?: Partial<ServiceOptions>) {
-  const service = commandOf(inVariant(stock(options), variant))!
+  const service = commandOf(ofCommand(inVariant(stock(options), variant)))
   const batches = variedBatches(service, 'a', 3)
   const skuOf = (id: number): string =>
     /LAMP-\d+/.exec(JSON.stringify(partOf(service.definition.feeds[0]!, 'value', FIRST_ID + id, null)))![0]
@@ -113,7 +114,7 @@ describe('a sweep', () => {
     { when: 'if one is rejected', rejects: 'small-seeds', tried: [MIXED, 'shared:value.orderId'] },
   ])('tries the variants $tried $when', async one => {
     const { waiting = [later], experiments = singles, deadline = Infinity, commitMs = 0, rejects } = one
-    const plain = Object.assign(new SweepRunner(stock(), OPTIONS), { baseline: { commitMs } })
+    const plain = Object.assign(new SweepRunner(ofCommand(stock()), OPTIONS), { baseline: { commitMs } })
     const id = FIRST_ID + 1
     const sink = 'table stock'
     const row = { sink: sink, text: `LAMP-${id}`, key: ['sku'], row: { sku: `LAMP-${id}` } }
@@ -142,7 +143,7 @@ describe('a sweep', () => {
 
 describe.skipIf(process.platform === 'win32')('a real process', NIGHTLY, () => {
   async function sweep(env: Record<string, string>, options: Partial<SweepOptions>) {
-    const subject = new ProcessSubject(stock({ env }), { ...OPTIONS, ...options })
+    const subject = new ProcessSubject(ofCommand(stock({ env })), { ...OPTIONS, ...options })
     const [result] = await runSubjects([subject], {})
     return { ...result!, subject, run: subject.runs.at(-1)! }
   }

@@ -7,6 +7,7 @@ import type { WorkerOptions } from '../../../../src/campaign/subjects/simulation
 import { type Scheduled, scheduledRun } from '../../../../src/campaign/subjects/simulation/scheduled-run.ts'
 import type { CheckedRun } from '../../../../src/campaign/subjects/simulation/trial-context.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
+import { ofService } from '../../../workloads/of-kind.ts'
 
 const host = { onFailure: async () => false, onExecution() {} }
 
@@ -19,7 +20,7 @@ export async function scheduledRuns(workload: Workload, options: WorkerOptions, 
   const all = []
   for (let index = 0; index < trials; index++) {
     const job = { index, seed: `a${index}`, workload: workload.name }
-    const list = new RunList(workload.facts!.conditions)
+    const list = new RunList(ofService(workload).facts.conditions)
     all.push(await scheduledRun({ job, workload, options, list, host, checkOptions: { shrinkBudget: 0 } }))
   }
   return all
@@ -30,7 +31,7 @@ export async function fakeExperiment(
   options: WorkerOptions,
   verdictOf: (variant: string | undefined) => Verdict,
 ) {
-  const list = new RunList(workload.facts!.conditions)
+  const list = new RunList(ofService(workload).facts.conditions)
   const job = { index: 0, seed: 'a', workload: workload.name }
   const run = { seed: 'a', choice: {}, experiment: { faults: [], points: [], sweep: [] } }
   const context = { job, workload, options, list, host, checkOptions: { shrinkBudget: 0 } }

@@ -6,6 +6,7 @@ import { givesOnlyRisks } from '../../../../src/plan/conditions/unstated.ts'
 import type { ServiceDefinition, ServiceOptions } from '../../../../src/service/definition/definition.ts'
 import { recordOfSample } from '../../../../src/service/definition/input/sample-steps.ts'
 import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
+import { ofService, ofSimulated } from '../../../workloads/of-kind.ts'
 
 const entitiesOf = (...samples: number[]) => [
   { name: 'product', steps: samples.map(sample => ({ topic: 'products', sample })) },
@@ -20,9 +21,9 @@ const mirror = (more: Partial<ServiceOptions>) =>
   })
 
 it('creates a deleted product again, by a new event with another title', () => {
-  const { facts, serviceDefinition } = mirror({ entities: entitiesOf(1, 2), variants: true }).variants!.workload(
-    'sequences',
-  )!
+  const { facts, serviceDefinition } = ofSimulated(
+    mirror({ entities: entitiesOf(1, 2), variants: true }),
+  ).variants!.workload('sequences')!
   const values = facts!.input
     .entity(2, 0, 0)
     .map(step => recordOfSample(serviceDefinition as ServiceDefinition, step).value as Record<string, string>)
@@ -34,7 +35,7 @@ it('creates a deleted product again, by a new event with another title', () => {
 
 it.each([{ entities: entitiesOf(3, 4) }, { entities: entitiesOf(1, 2), variants: { sequences: false } }])(
   'invents no sequences for growing versions, or against the definition (%#)',
-  more => expect(mirror(more).variants!.workload('sequences')).toBeUndefined(),
+  more => expect(ofSimulated(mirror(more)).variants!.workload('sequences')).toBeUndefined(),
 )
 
 const check = () => true
@@ -45,11 +46,11 @@ it.each<[Partial<ServiceOptions>, readonly string[]]>([
   [{ feeds: [{ name: 'a', vary: true, value: id => fc.constant({ id }) }] }, ['varied input for a']],
   [{ check, feeds: [{ name: 'a', value: id => ({ id, at: EPOCH_MS }) }] }, ['old dates within the records of a']],
 ])('names what a definition switches off (%#)', (more, names) => {
-  expect(mirror(more).facts!.switchedOff!().map(({ name }) => name)).toEqual(names)
+  expect(ofService(mirror(more)).facts.switchedOff!().map(({ name }) => name)).toEqual(names)
 })
 
 it('looks for dates in a value that depends on the key of its feed', () => {
   const value = (id: number, key: string | null) => ({ id, shop: JSON.parse(key!).shop, at: EPOCH_MS })
   const feeds = [{ name: 'products', key: (id: number) => ({ shop: id % 2 }), value }]
-  expect(mirror({ feeds, check: () => true }).facts!.switchedOff!()).toHaveLength(1)
+  expect(ofService(mirror({ feeds, check: () => true })).facts.switchedOff!()).toHaveLength(1)
 })

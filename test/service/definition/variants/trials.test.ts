@@ -10,6 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.
 import { traceRun } from '../../../../src/replay/failure-report.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { planOfSeed } from '../../../../src/trial/users/scenario-trial.ts'
+import { ofSimulated } from '../../../workloads/of-kind.ts'
 
 const run = (workload: Workload, variant?: string) => runUnder(inVariant(workload, variant), {})
 
@@ -18,7 +19,7 @@ for (const [variant, MISTAKE, feeds] of [
   ['entities', 'misses-join', [ORDERS, PAYMENTS]],
 ] as const)
   it(`only ${variant} shows that a service ${MISTAKE}`, NIGHTLY, async () => {
-    const faulty = stockroom({ feeds, env: { MISTAKE } })
+    const faulty = ofSimulated(stockroom({ feeds, env: { MISTAKE } }))
     expect((await run(faulty)).verdict).toBe('valid')
     expect(await variantsOf(faulty)).toContain(variant)
     expect(await whyDropped(faulty, variant)).toBeUndefined()
@@ -27,7 +28,7 @@ for (const [variant, MISTAKE, feeds] of [
   })
 
 it("drops an event's own id, and input that the service skips", LONG, async () => {
-  const workload = stockroom({ env: { SOLD_OUT: 'skips' } })
+  const workload = ofSimulated(stockroom({ env: { SOLD_OUT: 'skips' } }))
   expect(await whyDropped(workload, 'shared:value.orderId')).toBeDefined()
   expect(await whyDropped(workload, 'small-seeds')).toBeDefined()
   const { verdict, results } = await run(workload, 'small-seeds')
@@ -40,8 +41,8 @@ it('lets records of one key overwrite a row only if their order is stated', NIGH
   const feeds = [{ name: 'assignments', key, value, vary: true }]
   const variant = 'shared:value.paymentId'
   const ordered = (MISTAKE: string) => stockroom({ feeds, conditions: { ordered: true }, env: { MISTAKE } })
-  const right = ordered('none')
-  expect(await whyDropped(stockroom({ feeds }), variant)).toBeDefined()
+  const right = ofSimulated(ordered('none'))
+  expect(await whyDropped(ofSimulated(stockroom({ feeds })), variant)).toBeDefined()
   expect(await variantsOf(right)).toContain(variant)
   expect(await whyDropped(right, variant)).toBeUndefined()
   expect((await run(right, variant)).verdict).toBe('valid')
@@ -49,10 +50,10 @@ it('lets records of one key overwrite a row only if their order is stated', NIGH
 })
 
 it('takes values from guards, and leaves out what is switched off', NIGHTLY, async () => {
-  const names = await variantsOf(stockroom({ variants: { shared: false, 'large-amounts': false } }))
+  const names = await variantsOf(ofSimulated(stockroom({ variants: { shared: false, 'large-amounts': false } })))
   expect(names).toContain('value:value.quantity=40')
   expect(names.filter(name => !name.startsWith('value:'))).toEqual(['small-seeds'])
-  expect(await variantsOf(stockroom({ variants: false }))).toEqual([])
+  expect(await variantsOf(ofSimulated(stockroom({ variants: false })))).toEqual([])
 })
 
 it('explains an oversold stock by the other reader, and keeps the digests of the trial', NIGHTLY, async () => {

@@ -20,6 +20,8 @@ import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
 import { fakeExperiment, firstTrial } from './scheduled-runs.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
+import { NO_VARIANTS, ofService, ofSimulated, withoutPoints } from '../../../workloads/of-kind.ts'
+import type { SimulatedVariants } from '../../../../workloads/kinds.ts'
 
 const UPDATES = 'updates:value.accountId'
 const STATED = { variants: { [UPDATES]: true } }
@@ -44,9 +46,9 @@ const accounts = (more: Partial<ServiceOptions> = {}, MISTAKE = '') =>
   })
 
 it('sends growing versions and times under one key, and the last of them during a pause', () => {
-  const workload = inVariant(accounts({ feeds: [FEED], seed: { tenants: { id: 1 } } }), UPDATES)
+  const workload = ofSimulated(inVariant(accounts({ feeds: [FEED], seed: { tenants: { id: 1 } } }), UPDATES))
   const calm = generatePlan('1', { ...generate, families: [], variant: UPDATES }, workload)
-  const overwriting = workload.overwritingSteps!(calm.operations)
+  const overwriting = workload.overwritingSteps(calm.operations)
   const setting = { points: [], commitsByTimer: false, outageMs: undefined, isService: true, overwriting }
   const [feed] = (workload.serviceDefinition as ResolvedService).feeds
   const records = withScenario(calm, scenario, setting).operations.flatMap(send => {
@@ -71,7 +73,7 @@ it.each([
   ['an upsert that changes nothing', {}, {}, NOT_APPLICABLE.notUpdated, { dropped: { [UPDATES]: expect.any(String) } }],
 ])('decides what to do with %s', async (_, more, own, reason, expected) => {
   const whyNot = async (name: string) => (name === UPDATES ? reason : NOT_APPLICABLE.replaced)
-  const chosen = await chooseUpdates(accounts(more), [{ ...CANDIDATE, ...own }], whyNot)
+  const chosen = await chooseUpdates(ofService(accounts(more)), [{ ...CANDIDATE, ...own }], whyNot)
   expect(chosen).toEqual({ updates: [], unstatedUpdates: [], dropped: {}, ...expected })
 })
 
@@ -80,7 +82,7 @@ it.each([
   [false, []],
 ])('suggests updates by a field whose repeats change nothing only for an upsert (%s)', async (isUpsert, expected) => {
   const whyNot = async (name: string) => (name === UPDATES ? undefined : NOT_APPLICABLE.eventId)
-  const workload = { ...accounts(), variants: { workload: () => accounts() } }
+  const workload = { ...ofSimulated(accounts()), variants: { ...NO_VARIANTS, workload: () => ofSimulated(accounts()) } }
   const chosen = await chooseUpdates(workload, [{ ...CANDIDATE, isKeyed: false, isUpsert }], whyNot)
   expect(chosen.unstatedUpdates).toEqual(expected)
 })
@@ -90,11 +92,11 @@ it.each([
   [{}, 'invalid', 'invalid'],
   [STATED, 'valid', 'unknown'],
 ])('with %j, unknown updates beside a run that is %s give %s', async (more, given, expected) => {
-  const { injectionPoints: _, ...plain } = accounts(more)
-  const variants: NonNullable<Workload['variants']> = {
+  const plain = withoutPoints(accounts(more))
+  const variants: SimulatedVariants = {
+    ...NO_VARIANTS,
     updates: () => [CANDIDATE],
     workload: name => ({ ...plain, variants, ...(name && { variant: name }) }),
-    whyDropped: async () => undefined,
   }
   const verdictOf = (variant: string | undefined) => (variant === UPDATES ? 'unknown' : (given as 'valid' | 'invalid'))
   const { verdict } = await fakeExperiment({ ...plain, variants }, options, verdictOf)
@@ -110,7 +112,7 @@ it.each([
   const left = { name: 'type', ...seen }
   const right = { values: ['sum'] }
   const guard: Guard = { place: 'main.js:1', operator: '==', outcome: false, left, right }
-  const input = variableInput(accounts().serviceDefinition as ResolvedService)
+  const input = variableInput(ofService(accounts()).serviceDefinition as ResolvedService)
   expect(guardedValues(input, [guard]).map(({ field }) => field)).toEqual(fields)
 })
 
@@ -133,9 +135,9 @@ describe('a stale write after a pause', { timeout: 400_000 }, () => {
   it('is a failure if samples are the steps of an entity', NIGHTLY, async () => {
     const feeds = [{ name: 'versions', samples: { file: './samples.jsonl', ids: ['key', 'value.accountId'] } }]
     const entities = [{ name: 'account', steps: [6, 7, 8].map(sample => ({ topic: 'versions', sample })) }]
-    const faulty = accounts({ feeds, entities }, 'yes')
+    const faulty = ofSimulated(accounts({ feeds, entities }, 'yes'))
     const plan = await planOfSeed('1', paused, faulty)
-    const ends = faulty.overwritingSteps!(plan.operations).map(steps => steps.at(-1)!.at)
+    const ends = faulty.overwritingSteps(plan.operations).map(steps => steps.at(-1)!.at)
     expect(new Set(ends).size).toBe(1)
     const failure = (await run(faulty)).failure!
     expect(failure.finding.anomaly).toBe('wrong-state')

@@ -24,6 +24,7 @@ import { commandOf } from '../../../../src/service/hosting/workload/command-work
 import { ProcessReferences } from '../../../../src/trial/process/process-references.ts'
 import { runProcesses } from '../../../../src/trial/process/run-processes.ts'
 import { failuresOf } from '../../../../src/campaign/subjects/process/sweep-results.ts'
+import { ofCommand } from '../../../workloads/of-kind.ts'
 
 const LOADER = fileURLToPath(new URL('../../../../scripts/run-typescript.mjs', import.meta.url))
 const PROGRAM = fileURLToPath(new URL('../../programs/key-value.ts', import.meta.url))
@@ -190,11 +191,11 @@ it.skipIf(process.platform === 'win32')(
       request: call => (call.caller > 0 && call.id % 5 === 0 ? undefined : read.request(call)),
     }
     const api = { ...LINEARIZABLE, keys: ['a'], operations: { ...REGISTER.operations, read: skipping } }
-    const workload = keyValue(api, {}, { command })
+    const workload = ofCommand(keyValue(api, {}, { command }))
     const found = await runProcesses(workload, {
       seed: 'a',
       feeds: [],
-      network: await chooseNetwork(commandOf(workload)!, {}, () => {}),
+      network: await chooseNetwork(commandOf(workload), {}, () => {}),
       references: new ProcessReferences(workload),
       instances: 2,
       maxExperiments: 3,

@@ -16,6 +16,7 @@ import { planOfSeed, surveyPoints, wasInjected } from '../../../../src/trial/use
 import type { Workload } from '../../../../workloads/contract.ts'
 import { LONG } from '../../../long.ts'
 import { RunList } from '../../../../src/plan/conditions/run-list.ts'
+import { ofService } from '../../../workloads/of-kind.ts'
 
 const REFUSAL = 'refuse before POST /post'
 const listing = (...responses: readonly unknown[]) =>
@@ -104,8 +105,8 @@ describe('a simulated service', LONG, () => {
   })
 
   it('has a risk if it drops a record at 401', async () => {
-    const workload = poster('drops-401')
-    const list = new RunList(workload.facts!.conditions)
+    const workload = ofService(poster('drops-401'))
+    const list = new RunList(workload.facts.conditions)
     const search = new RiskSearch(list, async ({ choice }) => ({
       anomalies: await anomaliesOf(workload, choice.scenario!),
     }))

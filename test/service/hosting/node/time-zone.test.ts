@@ -1,7 +1,7 @@
 /** Local time in a trial is that of a plain Node with the same `TZ`, which the process itself never gets. */
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
-import { inRegionOf } from '../../../../workloads/user/globals/trial-zone.ts'
+import { inTimeZone } from '../../../../workloads/user/globals/trial-zone.ts'
 import { LONG } from '../../../long.ts'
 
 const OBSERVE = `(() => {
@@ -33,7 +33,7 @@ const OBSERVE = `(() => {
 async function compare(TZ: string): Promise<void> {
   const env = { TZ, LC_ALL: 'en_US.UTF-8' }
   const expected = execFileSync(process.execPath, ['-p', OBSERVE], { env, encoding: 'utf8' })
-  const seen = await inRegionOf({ timeZone: TZ }, async () => new Function(`return ${OBSERVE}`)() as string)
+  const seen = await inTimeZone(TZ, async () => new Function(`return ${OBSERVE}`)() as string)
   expect(JSON.parse(seen)).toEqual(JSON.parse(expected))
 }
 
@@ -50,5 +50,5 @@ it.each([
   ['GMT-3', -180],
   ['No/Where', 0],
 ])('has the offset of Node with TZ=%s', async (timeZone, offset) => {
-  expect(await inRegionOf({ timeZone }, async () => new Date(0).getTimezoneOffset())).toBe(offset)
+  expect(await inTimeZone(timeZone, async () => new Date(0).getTimezoneOffset())).toBe(offset)
 })

@@ -3,7 +3,6 @@
  * worker threads, terminal output and reports, and summarizes the whole sweep as one trial of the campaign.
  */
 import type { Finding } from '../../../../../checkers/contract.ts'
-import type { Workload } from '../../../../../workloads/contract.ts'
 import { causesOf, type ReportedFailure } from '../../../../replay/run-store/report-failure.ts'
 import { count } from '../../../../base/text/words.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
@@ -38,6 +37,7 @@ import { damageIn, worstDamage } from '../../../../trial/users/damage-risks.ts'
 import { wholeRunCandidate } from '../shrink-candidates.ts'
 import { reasonIn, reworded } from '../../../../../checkers/verdict.ts'
 import { conditionResultsOf } from './condition-results.ts'
+import type { CommandWorkload } from '../../../../../workloads/kinds.ts'
 
 export interface CommandRun
   extends
@@ -49,7 +49,7 @@ export interface CommandRun
    * Receives a survey (a description of the run without faults) if the service fails already there. If this is set, the
    * service's output is not printed.
    */
-  readonly onFailedBaseline?: ((workload: Workload, survey: CommandSurvey) => void) | undefined
+  readonly onFailedBaseline?: ((workload: CommandWorkload, survey: CommandSurvey) => void) | undefined
   /** Receives the result of the failing run, or else of the last run. */
   readonly onResult?: (result: ProcessRun['result']) => void
 }
@@ -65,7 +65,7 @@ const warningPrinter = (name: string, output: CampaignOutput) => (sentence: stri
 
 /** Creates the subject that a campaign runs for this service. `onSummary` gets its summary at the end. */
 export function processSubject(
-  workload: Workload,
+  workload: CommandWorkload,
   run: CommandRun,
   output: CampaignOutput,
   onSummary?: (summary: SweepSummary) => void,
@@ -100,7 +100,7 @@ export function processSubject(
 
 /** Runs a campaign with only this service and no limits, to replay a token. @throws TrialError */
 export async function runCommand(
-  workload: Workload,
+  workload: CommandWorkload,
   run: CommandRun,
   output: CampaignOutput,
 ): Promise<SweepSummary & { readonly hasMissedFaults: boolean }> {
@@ -152,7 +152,7 @@ async function summarize(
       stalled,
       clusterBug,
     ]
-    new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)
+    new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)) : []))).forEach(warn)
   }
   const failsOnClusterBug = clusterBug !== undefined && run.switches.failOnClusterBug
   const summary: Writable<SweepSummary> = {
@@ -231,7 +231,7 @@ function totalsOf({ runs, parallelRuns }: ProcessSubject) {
   }
 }
 
-function firstClusterBug(runs: readonly ProcessRun[], workload: Workload): ShrunkFailure | undefined {
+function firstClusterBug(runs: readonly ProcessRun[], workload: CommandWorkload): ShrunkFailure | undefined {
   for (const { plan, result } of runs) {
     const finding = clusterBugOf({ result })
     if (finding !== undefined) return unshrunk({ plan, result, finding, workload })

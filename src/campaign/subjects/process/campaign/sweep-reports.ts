@@ -4,7 +4,6 @@
  */
 import { dirname, resolve } from 'node:path'
 import type { TestCase } from '../../../../../reports/report-model.ts'
-import type { Workload } from '../../../../../workloads/contract.ts'
 import { earlyLines } from '../../../../replay/early-lines.ts'
 import { type ReportRequest, traceRun } from '../../../../replay/failure-report.ts'
 import { type ReportedFailure, reportFailure, type ReportOptions } from '../../../../replay/run-store/report-failure.ts'
@@ -30,6 +29,7 @@ import type { Risk } from '../../../../plan/conditions/condition-results.ts'
 import { shortIdOf } from '../../../../stored/run-folders/short-ids.ts'
 import type { Switches } from '../../../../config/switches.ts'
 import { riskFields } from '../../../../replay/risk-fields.ts'
+import type { Workload } from '../../../../../workloads/contract.ts'
 
 /** The options of the campaign that affect reports. */
 export interface SweepReports {

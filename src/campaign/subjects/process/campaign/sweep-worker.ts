@@ -8,6 +8,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { type ReferenceRequest, runRequestedReference } from '../../../../trial/process/parallel-reference.ts'
 import { type Share, type ShareRunner, shareRunner } from '../run-share.ts'
 import { loadConfiguredWorkloads } from '../../../../trial/input/load-config.ts'
+import { hasCommand } from '../../../../config/workload-kind.ts'
 
 export interface SweepWorkerData {
   readonly configFile: string
@@ -15,7 +16,9 @@ export interface SweepWorkerData {
 }
 
 const { configFile, workload } = workerData as SweepWorkerData
-const loadedWorkload = loadConfiguredWorkloads(configFile).then(all => all.find(({ name }) => name === workload)!)
+const loadedWorkload = loadConfiguredWorkloads(configFile).then(all =>
+  all.filter(hasCommand).find(({ name }) => name === workload)!,
+)
 const stopped = new AbortController()
 let runShare: ShareRunner | undefined
 

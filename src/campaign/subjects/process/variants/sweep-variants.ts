@@ -57,7 +57,7 @@ export class SweepVariants {
 
   /** @param baseRunner makes the runs with the unchanged input of the definition */
   constructor(baseRunner: SweepRunner, options: SweepOptions) {
-    this.list = new RunList(baseRunner.workload.facts!.conditions)
+    this.list = new RunList(baseRunner.workload.facts.conditions)
     this.baseRunner = baseRunner
     this.options = options
   }
@@ -125,7 +125,7 @@ export class SweepVariants {
   }
 
   private get statedUpdates(): readonly string[] {
-    return this.baseRunner.workload.facts!.conditions.statedUpdates ?? []
+    return this.baseRunner.workload.facts.conditions.statedUpdates ?? []
   }
 
   private get inferredUpdates(): readonly string[] {
@@ -140,7 +140,7 @@ export class SweepVariants {
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
     const passed = this.list.entries.flatMap(({ choice, result }) => (result === 'valid' && choice.variant) || [])
     // Each candidate costs a start of the service, so a field is only tried if a run has shown an update by it.
-    return updatesCandidates(variableInput(commandOf(workload)!.definition), baseline)
+    return updatesCandidates(variableInput(commandOf(workload).definition), baseline)
       .filter(({ isUpsert, shared }) => isUpsert || this.rejections.get(shared) === NOT_APPLICABLE.replaced)
       .filter(({ isKeyed, shared }) => isKeyed || !passed.flatMap(partsOfVariant).includes(shared))
   }
@@ -210,7 +210,7 @@ export class SweepVariants {
   private chosenVariants(): readonly string[] {
     const { workload, baselineReference: baseline } = this.baseRunner
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
-    return chooseVariants(variableInput(commandOf(workload)!.definition), baseline, [])
+    return chooseVariants(variableInput(commandOf(workload).definition), baseline, [])
   }
 
   /** Yields the variants that the service accepts. Variants that can be mixed in one input are yielded as one mix. */
