@@ -6,6 +6,7 @@ import {
   callback,
   checkedByUse,
   COMMON_FIELDS,
+  fields,
   generated,
   OPERATION_FIELDS,
   TOPIC_NAME,
@@ -18,14 +19,26 @@ const MAX_CLIENTS = 50
 const MAX_RECOVERY_MS = 3_600_000
 const BROKER_CONFIG = "names and values of Kafka's server.properties, as texts: { 'offsets.retention.minutes': '0.05' }"
 
-export const workloadTopic = z.object(
-  { ...TOPIC_NAME, ...z.partial(z.object(TOPIC_SETTINGS)).shape },
-  "an object, such as { name: 'orders', partitions: 2 }",
-)
+const workloadTopic = fields(TOPIC_NAME, TOPIC_SETTINGS, "an object, such as { name: 'orders', partitions: 2 }")
 
-/** It is not strict, because an unknown field that resembles no other only gets a warning. */
-export const workloadSchema = z.partial(
-  z.object({
+/** The further fields of a workload with generated operations. */
+export const generatorSchema = z.object({
+  client: callback('give a function such as context => async operation => { ... }'),
+  generator: OPERATION_FIELDS.generator,
+  finalOperations: z.optional(OPERATION_FIELDS.finalOperations),
+  concurrency: z.optional(wholeWithin(1, MAX_CLIENTS)),
+  operations: z.optional(OPERATION_FIELDS.operations),
+  recoveryMs: z.optional(
+    z.union(
+      [z.literal(false), wholeWithin(1, MAX_RECOVERY_MS)],
+      `false, or a whole number from 1 to ${MAX_RECOVERY_MS}`,
+    ),
+  ),
+})
+
+export const workloadSchema = fields(
+  {},
+  {
     name: z.string(),
     ...COMMON_FIELDS,
     topics: z.array(workloadTopic, "give a list such as [{ name: 'orders', partitions: 2 }]"),
@@ -42,20 +55,6 @@ export const workloadSchema = z.partial(
     ),
     nemesis: callback("`nemesis` is an async function, such as async nemesis => { nemesis.crash('broker-1') }"),
     schema: z.string('a text with SQL of SQLite'),
-  }),
+    ...generatorSchema.shape,
+  },
 )
-
-/** The further fields of a workload with generated operations. */
-export const generatorSchema = z.object({
-  client: callback('give a function such as context => async operation => { ... }'),
-  generator: OPERATION_FIELDS.generator,
-  finalOperations: z.optional(OPERATION_FIELDS.finalOperations),
-  concurrency: z.optional(wholeWithin(1, MAX_CLIENTS)),
-  operations: z.optional(OPERATION_FIELDS.operations),
-  recoveryMs: z.optional(
-    z.union(
-      [z.literal(false), wholeWithin(1, MAX_RECOVERY_MS)],
-      `false, or a whole number from 1 to ${MAX_RECOVERY_MS}`,
-    ),
-  ),
-})

@@ -8,7 +8,7 @@ import type { RunTrialsOptions } from '../../src/api/vitest/trial-options.ts'
 import type { configSchema } from '../../src/definition/config-schema.ts'
 import type { RUN_OPTIONS } from '../../src/definition/run-options-schema.ts'
 import type { serviceSchema } from '../../src/definition/service-schema.ts'
-import type { generatorSchema, workloadSchema } from '../../src/definition/workload-schema.ts'
+import type { workloadSchema } from '../../src/definition/workload-schema.ts'
 import type { ServiceOptions } from '../../src/service/definition/definition.ts'
 import type { TrialConfig } from '../../src/trial/input/load-config.ts'
 import type { GeneratorDefinition } from '../../workloads/user/operations/definition.ts'
@@ -60,8 +60,7 @@ it('a service has the same fields and values in its schema and in its type', () 
 })
 
 it('so has a workload', () => {
-  type Workload = z.input<typeof workloadSchema> & z.input<typeof generatorSchema>
-  expectTypeOf<None<Drift<Workload, GeneratorDefinition>>>().toBeNever()
+  expectTypeOf<None<Drift<z.input<typeof workloadSchema>, GeneratorDefinition>>>().toBeNever()
 })
 
 it('so has a config', () => {

@@ -157,3 +157,19 @@ it.each([
   const definition = { name: 'half', clients: { async idle() {} }, check: () => true, ...half }
   expect(() => defineWorkload(definition as never)).toThrow(new RegExp(`has .*${missing}`))
 })
+
+it.each([
+  [{ owner: 'payments' }, "has an unknown field 'owner'", 'known are name, describes'],
+  [{ chek: () => true }, "has an unknown field 'chek'", "did you mean 'check'?"],
+  [{ topics: [{ name: 'a', partition: 2 }] }, "field 'partition' in topics[0], 'a'", "did you mean 'partitions'?"],
+  [{ writes: [{ name: 'a', compacted: true }] }, "field 'compacted' in writes[0], 'a'", 'known are name, partitions'],
+  [{ concurrency: 2 }, 'has `concurrency`, but no generator', 'add `generator` and `client`'],
+])('a field that nothing would read is refused: %o', (more, message, hint) => {
+  expect(() => defineWorkload({ name: 'shop', clients: { async idle() {} }, ...more })).toThrow(
+    expect.objectContaining({
+      code: 'config',
+      message: expect.stringContaining(message),
+      hint: expect.stringContaining(hint),
+    }),
+  )
+})

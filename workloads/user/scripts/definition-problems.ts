@@ -8,7 +8,6 @@ import { topicConfigProblem, topicNameProblem, topicNamesCollide } from '../../.
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { brokerConfigProblem } from './broker-config.ts'
 import { checkCheckers } from './history-checkers.ts'
-import { checkUnknownFields } from './unknown-fields.ts'
 import type { WorkloadDefinition } from '../define-workload.ts'
 import { hasGenerator, clientNames, type GeneratorDefinition, isInvocation } from '../operations/definition.ts'
 import { lostContentIn } from '../input/stored-data.ts'
@@ -23,8 +22,10 @@ export function checkDefinition(definition: WorkloadDefinition): readonly string
   const { name, clients = {}, topics = [], writes = [] } = definition
   checkName(name)
   const refuse = refuserFor('workload', name)
-  const warnings = checkUnknownFields(definition, refuse)
   checkShape(workloadSchema, definition, refuse)
+  const unused = Object.keys(generatorSchema.shape).find(field => Reflect.get(definition, field) !== undefined)
+  if (unused !== undefined && !hasGenerator(definition))
+    refuse(`has \`${unused}\`, but no generator`, 'add `generator` and `client`, or give only `clients`')
   if (Object.keys(clients).length === 0)
     refuse('has no clients', 'give `generator` and `client`, or at least one async function in `clients`')
   const problem = clientConfigProblem(definition.producerConfig ?? {})
@@ -38,7 +39,7 @@ export function checkDefinition(definition: WorkloadDefinition): readonly string
   )
   checkBrokers(definition, refuse)
   if (hasGenerator(definition)) checkOperations(definition, refuse)
-  return [...warnings, ...checkCheckers(definition.checkers, [...topics, ...writes], refuse)]
+  return checkCheckers(definition.checkers, [...topics, ...writes], refuse)
 }
 
 /** @throws TrialError('config') */
