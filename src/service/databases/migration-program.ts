@@ -86,7 +86,8 @@ export async function runMigrationProgram(
   for (const host of [store.host, PROGRAM]) simulation.addMachine(host)
   if (database !== undefined) simulation.machine(store.host).start(store.serve)
   simulation.machine(PROGRAM).start(env => {
-    const process = runtime.start(
+    const onHost = (text: string): string => process.withHostPaths?.(text) ?? text
+    const process: ServiceProcess = runtime.start(
       {
         env,
         trial: simulation,
@@ -94,8 +95,8 @@ export async function runMigrationProgram(
         hold: work => simulation.edge.hold(work),
         route: (_name, port) => store.route(port),
         followBroker: () => undefined,
-        wrote: text => void lines.push(...text.split('\n')),
-        ended: reason => void (end = reason),
+        wrote: text => void lines.push(...onHost(text).split('\n')),
+        ended: reason => void (end = onHost(reason)),
       },
       options,
     )

@@ -2,7 +2,6 @@
  * Provides the SQLite file with which each machine of a service begins. The migrations run once, and each trial gets a
  * seeded copy of the result.
  */
-import { resolve } from 'node:path'
 import { TrialError } from '../../base/trial-error.ts'
 import { DatabaseCopy, type DatabaseFiles, filesIn, putFiles } from './sqlite/database-copy.ts'
 import { translating } from './sqlite/result-codes.ts'
@@ -21,11 +20,16 @@ import { type StartOptions, startOptions } from '../definition/programs.ts'
 import type { ServiceProcess, ServiceRuntime } from '../hosting/runtime.ts'
 import { isDate } from '../../base/runtime/built-ins.ts'
 
+/** The files of a machine, and the path of the database among them. */
+interface Volume {
+  readonly storage: Storage
+  readonly path: string
+}
+
 export class SqliteStart {
   private readonly definition: SqliteDefinition
   private readonly options: StartOptions
   private readonly folder: string
-  private readonly path: string
   private migrating: Promise<DatabaseFiles> | undefined = undefined
   private files: DatabaseFiles | undefined = undefined
   /** The disks that already have their copy, which a restart must not overwrite. */
@@ -42,7 +46,6 @@ export class SqliteStart {
     this.definition = definition
     this.options = options
     this.folder = folder
-    this.path = resolve(folder, definition.file)
   }
 
   /** @throws TrialError('config') when a migration fails */
@@ -54,35 +57,35 @@ export class SqliteStart {
   provide(process: ServiceProcess, disk: object, outside: Outside): void {
     if (this.disks.has(disk)) return
     this.disks.add(disk)
-    const storage = this.put(process, this.files)
+    const { storage, path } = this.put(process, this.files)
     const seeds = TRIAL_FEEDS.in(outside)?.seeds
     if (seeds === undefined) return
-    const { path } = this
     const databases = SQLITE_DATABASES.of(outside)
     databases.seeded ??= { path, files: seeded(filesIn(storage, path), seeds.steps), ids: seeds.ids }
     putFiles(storage, path, databases.seeded.files)
   }
 
   /** Writes the database to the process's disk. Without `files`, the project's file stays, if there is one. */
-  private put(process: ServiceProcess, files: DatabaseFiles | undefined): Storage {
-    const storage = process.volume(this.folder, this.path)
-    if (files !== undefined) putFiles(storage, this.path, files)
-    return storage
+  private put(process: ServiceProcess, files: DatabaseFiles | undefined): Volume {
+    const storage = process.volume(this.folder, this.definition.file)
+    const path = storage.pathOf(this.definition.file)
+    if (files !== undefined) putFiles(storage, path, files)
+    return { storage, path }
   }
 
   private async migrate(runtime: ServiceRuntime): Promise<DatabaseFiles> {
-    const { folder, path, options } = this
+    const { folder, options } = this
     let files: DatabaseFiles = new Map()
     for (const migration of readMigrations(folder, this.definition.migrations, options.folder)) {
       if ('sql' in migration) files = applied(files, migration)
       else {
         const before = files
-        let storage: Storage | undefined
+        let volume: Volume | undefined
         const { name, program: entry, args = [] } = migration
         await runMigrationProgram(runtime, undefined, name, { ...options, entry, args }, process => {
-          storage = this.put(process, before)
+          volume = this.put(process, before)
         })
-        files = filesIn(storage!, path)
+        files = filesIn(volume!.storage, volume!.path)
       }
     }
     return files

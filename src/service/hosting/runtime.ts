@@ -42,8 +42,13 @@ export interface ServiceProcess {
   pendingTimers(): readonly CodeLine[]
   /** Runs code of the service, as a callback of its event loop. */
   enter(code: () => void): void
-  /** Returns the files of the process's machine, after creating the folder of `file` like a mounted volume. */
-  volume(project: string, file: string): Storage
+  /** Replaces the paths that only the process sees, in a text that it wrote. */
+  readonly withHostPaths?: (text: string) => string
+  /**
+   * Returns the files of the process's machine, after creating the folder of `file` like a mounted volume.
+   * @param folder the folder on the host against which this storage resolves names
+   */
+  volume(folder: string, file: string): Storage
 }
 
 /** The entry of a process, for a trial that calls its default export. */
@@ -65,6 +70,8 @@ interface OpenedDatabase {
   readonly path: string | undefined
   /** The files of the machine stay readable after the process has ended. */
   readonly storage: Storage
+  /** Returns the host's path for a file of the project. */
+  readonly onHost: (path: string) => string | undefined
 }
 
 /** An address names a simulated host and one of its ports. */

@@ -41,6 +41,7 @@ interface Process {
   /** When the process last ended with an error, although it was expected to run. */
   failedAt: Micros | undefined
   isDown: boolean
+  withHostPaths?: ((text: string) => string) | undefined
 }
 
 export interface LoggedError {
@@ -87,10 +88,17 @@ export class ServiceActivity {
     })
   }
 
+  /** Says how the paths that a process sees become the user's, in its output and in the reason for its end. */
+  namesFiles(host: string, withHostPaths: Process['withHostPaths']): void {
+    const process = this.processes.get(host)
+    if (process !== undefined) process.withHostPaths = withHostPaths
+  }
+
   /** Records output of a process. Files in stack traces are named relative to `root`. */
-  writes(host: string, text: string, root = '', time: Micros = 0): void {
+  writes(host: string, output: string, root = '', time: Micros = 0): void {
     const process = this.processes.get(host)
     if (process === undefined) return
+    const text = process.withHostPaths?.(output) ?? output
     const lines = text.split('\n')
     const first = lines.find(one => !CONTINUES.test(one))
     process.isIndented &&= first === undefined
@@ -111,7 +119,7 @@ export class ServiceActivity {
     process.isDown = true
     process.failedAt = isMissed && reason !== CLEAN_EXIT ? time : undefined
     // After an uncaught error, the reason has that error behind its first comma.
-    const [what, uncaught] = reason.split(/, (.*)/s)
+    const [what, uncaught] = (process.withHostPaths?.(reason) ?? reason).split(/, (.*)/s)
     const { latestLine = 'it logged nothing', latestError } = process
     const isLocated = latestError?.line === latestLine
     const earlier = latestError === undefined || uncaught !== undefined ? '' : `; before that: ${located(latestError)}`

@@ -18,11 +18,16 @@ export interface UserPlace {
   readonly column: string
 }
 
+/** Finds the host's file for a path that the latest stack of a simulated service shows. */
+let onHost: ((seen: string) => string | undefined) | undefined
+
+export const findFilesWith = (find: typeof onHost): void => void (onHost = find)
+
 export function userPlace(stack: string): UserPlace | undefined {
   for (const frame of stack.split('\n')) {
     const [, file, line, column] = /(?:^|[\s(])((?:file:\/\/|\/|[A-Za-z]:\\).*?):(\d+):(\d+)\)?$/.exec(frame) ?? []
     if (file === undefined) continue
-    const path = file.startsWith('file://') ? fileURLToPath(file) : file
+    const path = file.startsWith('file://') ? fileURLToPath(file) : (onHost?.(file) ?? file)
     if (isUserPath(path)) return { path, line: line!, column: column! }
   }
   return undefined

@@ -1,5 +1,5 @@
 /** Implements `ServiceRuntime` for Node programs, which run in the same thread as the simulator. */
-import { dirname } from 'node:path'
+import { posix } from 'node:path'
 import type { ServiceRuntime } from '../runtime.ts'
 import { Overlay } from './builtins/fs/overlay.ts'
 import { startService } from './service-process.ts'
@@ -20,10 +20,12 @@ export const inProcessNode: ServiceRuntime = {
       listensTo: signal => incarnation.signals.listenerCount(signal) > 0,
       pendingTimers: () => [...incarnation.userTimers.values()],
       enter: code => incarnation.enter(code),
-      volume(project, file) {
-        const overlay = new Overlay(incarnation, () => project)
-        overlay.makeDirectory(dirname(file))
-        overlay.syncNow(file)
+      withHostPaths: incarnation.mounts.withHostPaths,
+      volume(folder, file) {
+        const overlay = new Overlay(incarnation, () => incarnation.mounts.seen(folder))
+        const path = overlay.pathOf(file)
+        overlay.makeDirectory(posix.dirname(path))
+        overlay.syncNow(path)
         return machineStorage(overlay)
       },
     }

@@ -12,6 +12,8 @@ import { DEFAULT_LOCALE } from '../../../simulator/api/node/locale.ts'
 import { DEFAULT_TIME_ZONE, TimeZone } from '../../../simulator/api/node/time-zone.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { Handles } from './handles.ts'
+import type { Mounts } from './mounts.ts'
+import type { StackFormatter } from './stacks.ts'
 import { NO_CHAIN } from '../../../simulator/api/node/pace.ts'
 import { lineOfTimer } from './user-lines.ts'
 import { noteDrained, noteRunning, type Runner } from './thread.ts'
@@ -35,6 +37,9 @@ export class Incarnation implements Runner {
   readonly surroundings: Surroundings
   readonly env: Env
   readonly handles: Handles
+  readonly mounts: Mounts
+  /** The service's `Error.prepareStackTrace`. */
+  formatStack: StackFormatter | undefined = undefined
   /** The `process` of the service, with its listeners. */
   readonly signals = new EventEmitter({ captureRejections: false }).setMaxListeners(0)
   /** Whether callbacks keep their `AsyncLocalStorage` context. It is slow, so loading `async_hooks` turns it on. */
@@ -68,7 +73,8 @@ export class Incarnation implements Runner {
   chain = NO_CHAIN
   private draws = 0
 
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: Surroundings, mounts: Mounts) {
+    this.mounts = mounts
     this.surroundings = surroundings
     this.env = surroundings.env
     this.handles = new Handles(this.env, () => this.endIdle())

@@ -19,6 +19,8 @@ import { KafkajsSends, SENDS_MODULE } from './modules/kafkajs-sends.ts'
 import { ModuleLoader } from './modules/module-loader.ts'
 import { ModuleResolver } from './modules/module-resolver.ts'
 import { ModuleSources } from './modules/module-source.ts'
+import { oxcPackages } from './modules/oxc-packages.ts'
+import { Mounts } from './mounts.ts'
 import { sqliteOf } from './sqlite/modules.ts'
 import { enlist } from './thread.ts'
 import type { StartOptions } from '../../definition/programs.ts'
@@ -35,8 +37,10 @@ onReload(() => {
 
 /** Starts the service, which lives no longer than the simulated process `surroundings.env`. */
 export function startService(surroundings: Surroundings, options: StartOptions): Incarnation {
+  // Within the process, a broken installation would look like an error of the service.
+  oxcPackages()
   publishRuntimeEvent({ kind: 'process-starts', isTraced: surroundings.env.isTraced })
-  const incarnation = new Incarnation(surroundings)
+  const incarnation = new Incarnation(surroundings, new Mounts(options.folder))
   // A trace needs the asynchronous context to name the line that began each operation.
   incarnation.keepsContext = surroundings.env.isTraced
   if (options.locale !== undefined) incarnation.locale = options.locale
@@ -62,6 +66,7 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     addOn: sqlite.addOn,
     refuse: (name, member) => refuseAddOn(incarnation, name, member),
     cwd: parts.process.cwd,
+    mounts: incarnation.mounts,
     standIns: options.standIns ?? new Map(),
     replaced: new Map<string, () => unknown>([
       [SENDS_MODULE, lazy(() => new KafkajsSends(surroundings.env))],

@@ -1,13 +1,18 @@
 /**
  * Formats and inspects the stack traces of a simulated service. Stacks end up in its logs and records, so they must be
- * the same in every replay and on every version of Node. They therefore omit the harness's frames and Node's line
- * numbers.
+ * the same in every clone, with and without a trace, and on every version of Node. They therefore have only the
+ * service's own frames, with the paths that it sees.
  */
-import { fileURLToPath } from 'node:url'
-import { isUserPath, userPlace } from '../../../../workloads/user/scripts/user-place.ts'
+import { isAbsolute } from 'node:path'
+import { findFilesWith, isUserPath, userPlace } from '../../../../workloads/user/scripts/user-place.ts'
 import type { CodeMap } from './modules/code-map.ts'
+import type { Mounts } from './mounts.ts'
 
 const MAX_CALLS = 12
+/** Node's default for `Error.stackTraceLimit`. */
+const DEFAULT_LIMIT = 10
+/** V8 cuts a stack before the frames of Node and the harness can be removed, so it records this many more. */
+const HIDDEN_CALLS = 200
 /** This depth is enough for a chain of modules that load one another. */
 const MAX_LOADING_CALLS = 100
 
@@ -51,18 +56,20 @@ export const serviceCalls = (): readonly { readonly file: string; readonly catch
 export function inSource(call: NodeJS.CallSite): NodeJS.CallSite {
   const place = files.get(call.getFileName() ?? '')?.placeOf(call.getPosition())
   if (place === undefined) return call
-  const own = {
+  return withMethods(call, {
     getLineNumber: () => place.line,
     getColumnNumber: () => place.column,
     toString: () => String(call).replace(/:\d+:\d+(?=\)?$)/, `:${place.line}:${place.column}`),
-  }
-  return new Proxy(call, {
+  })
+}
+
+const withMethods = (call: NodeJS.CallSite, own: object): NodeJS.CallSite =>
+  new Proxy(call, {
     get(_, name) {
       const value: unknown = Reflect.get(Object.hasOwn(own, name) ? own : call, name)
       return typeof value === 'function' ? (value.bind(call) as unknown) : value
     },
   })
-}
 
 /** Tells whether the service called this function directly, rather than the harness on its behalf. */
 export function isCalledByService(called: Function): boolean {
@@ -90,24 +97,64 @@ export function catchingPackage(frames: readonly NodeJS.CallSite[]): string | un
   return callers.map(path => IN_PACKAGE.exec(path)).find(found => found && running.includes(found[1]!))?.[2]
 }
 
-type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => unknown
+export type StackFormatter = (error: Error, frames: readonly NodeJS.CallSite[]) => unknown
 
 /** Is called when the `stack` of an error is read. */
 export type StackReader = (title: string, frames: readonly NodeJS.CallSite[]) => void
 
-/** Installs the stack formatter. `serviceReader` returns undefined unless a service is running. */
-export function prepareStacks(serviceReader: () => StackReader | undefined): void {
-  const before = Error.prepareStackTrace as Prepare | undefined
-  const prepare: Prepare = (error, calls) => {
+/** What stacks need of a running process. */
+export interface StackOwner {
+  readonly mounts: Pick<Mounts, 'known' | 'existing'>
+  formatStack: StackFormatter | undefined
+}
+
+/** The names under which the modules of a service find two settings of `Error`. Each keeps its length. */
+export const OWN_SETTINGS: ReadonlyMap<string, string> = new Map([
+  ['stackTraceLimit', 'stackTraceLimi$'],
+  ['prepareStackTrace', 'prepareStackTrac$'],
+])
+
+/** Sets `Error.stackTraceLimit` as a service sees it. */
+function limitStacks(limit: number): void {
+  Error.stackTraceLimit = limit > 0 ? limit + HIDDEN_CALLS : limit
+}
+
+const shownLimit = (): number => Error.stackTraceLimit - (Error.stackTraceLimit > HIDDEN_CALLS ? HIDDEN_CALLS : 0)
+
+/** Installs the stack formatter. `running` returns undefined unless a service is running. */
+export function prepareStacks(running: () => StackOwner | undefined, reader?: StackReader): void {
+  const before = Error.prepareStackTrace as StackFormatter | undefined
+  const prepare: StackFormatter = (error, calls) => {
     const frames = calls.map(inSource)
-    const reader = serviceReader()
+    const owner = running()
+    if (owner === undefined) return (before ?? formatted)(error, frames)
     // An object without a message only holds a stack, and nobody throws it.
     if ('message' in error) reader?.(titleOf(error), frames)
-    if (reader !== undefined) return [titleOf(error), ...frames.flatMap(shownFrame)].join('\n    at ')
-    return before === undefined ? [titleOf(error), ...frames.map(String)].join('\n    at ') : before(error, frames)
+    findFilesWith(owner.mounts.existing)
+    const shown = frames.filter((_, index) => isShown(frames, index)).slice(0, shownLimit())
+    const format = typeof owner.formatStack === 'function' ? owner.formatStack : formatted
+    return format(
+      error,
+      shown.map(frame => asSeen(frame, owner)),
+    )
   }
   Error.prepareStackTrace = prepare as typeof Error.prepareStackTrace
 }
+
+/** Defines `OWN_SETTINGS` with Node's defaults. `Pristine` undoes this after the trial. */
+export function giveStackSettings(running: () => StackOwner | undefined): void {
+  limitStacks(DEFAULT_LIMIT)
+  Object.defineProperties(Error, {
+    [OWN_SETTINGS.get('stackTraceLimit')!]: { configurable: true, get: shownLimit, set: limitStacks },
+    [OWN_SETTINGS.get('prepareStackTrace')!]: {
+      configurable: true,
+      get: () => running()?.formatStack,
+      set: (formatStack: unknown) => void Object.assign(running() ?? {}, { formatStack }),
+    },
+  })
+}
+
+const formatted: StackFormatter = (error, frames) => [titleOf(error), ...frames.map(String)].join('\n    at ')
 
 /** Returns the first line of a stack. Node's errors include their code in it. */
 function titleOf(error: Error): string {
@@ -117,11 +164,28 @@ function titleOf(error: Error): string {
   return isOfNode ? title : Error.prototype.toString.call(error)
 }
 
-function shownFrame(frame: NodeJS.CallSite): readonly string[] {
-  const file = frame.getFileName() ?? ''
-  // Traced runs keep the asynchronous context, which adds `async_hooks` frames that other runs lack.
-  if (file.startsWith('node:internal/') || file === 'node:async_hooks') return []
-  if (file.startsWith('node:')) return [String(frame).replace(/:\d+:\d+(?=\)?$)/, '')]
-  const isPath = file.startsWith('/') || file.startsWith('file:') || /^[A-Za-z]:\\/.test(file)
-  return !isPath || files.has(file.startsWith('file:') ? fileURLToPath(file) : file) ? [String(frame)] : []
+/** A function of V8, such as `Array.map`, has no file. It is shown if its caller is. */
+function isShown(frames: readonly NodeJS.CallSite[], index: number): boolean {
+  const frame = frames[index]
+  if (frame === undefined) return false
+  const file = frame.getFileName()
+  if (!file) return isShown(frames, index + 1)
+  // Any other name is one that the service gave to `node:vm`.
+  return files.has(file) || !(isAbsolute(file) || /^(?:file|node):/.test(file))
+}
+
+/** Leaves out the type of `this`, which V8 names differently in each version, and which may be the harness's. */
+function asSeen(frame: NodeJS.CallSite, { mounts }: StackOwner): NodeJS.CallSite {
+  const file = frame.getFileName()
+  if (!file && !frame.isEval()) return frame
+  const path = file ? (mounts.known(file) ?? file) : undefined
+  const place = `${path ?? '<anonymous>'}:${frame.getLineNumber()}:${frame.getColumnNumber()}`
+  const name = frame.getFunctionName()
+  const call = name ? `${frame.isConstructor() ? 'new ' : ''}${name} (${place})` : place
+  return withMethods(frame, {
+    getFileName: () => path,
+    getScriptNameOrSourceURL: () => path,
+    getEvalOrigin: () => (frame.isEval() ? 'eval' : undefined),
+    toString: () => (frame.isAsync() ? `async ${call}` : call),
+  })
 }

@@ -12,9 +12,16 @@ import { oldStyle } from '../../../simulator/api/node/callable.ts'
 import { followProcessLocales } from '../../../simulator/api/node/locale.ts'
 import { type TimeZone, ZONE_SOURCES } from '../../../simulator/api/node/time-zone.ts'
 import { Pristine } from './pristine.ts'
-import { catchingPackage, isCalledByService, prepareStacks, type StackReader } from './stacks.ts'
+import {
+  catchingPackage,
+  isCalledByService,
+  giveStackSettings,
+  prepareStacks,
+  type StackOwner,
+  type StackReader,
+} from './stacks.ts'
 
-export interface Runner {
+export interface Runner extends StackOwner {
   readonly isOver: boolean
   readonly locale: string
   readonly timeZone: TimeZone
@@ -55,7 +62,7 @@ let isThreadPrepared = false
 
 function prepareThread(): void {
   isThreadPrepared = true
-  changeUntilReturn(Error, 'prepareStackTrace', () => prepareStacks(() => running && noteThrown))
+  changeUntilReturn(Error, 'prepareStackTrace', () => prepareStacks(runningProcess, noteThrown))
   followProcessLocales(() => running?.locale)
   ZONE_SOURCES.process = () => running?.timeZone
   catchWarnings()
@@ -82,6 +89,7 @@ export function enlist(process: Process): void {
   // Prototypes are restored only when no process is alive, because a live process may rely on its changes.
   if (processes.size === 0) pristine?.restore()
   pristine ??= new Pristine()
+  if (processes.size === 0) giveStackSettings(runningProcess)
   processes.add(process)
 }
 

@@ -176,6 +176,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
     },
     program,
   )
+  activity.namesFiles(env.node, process.withHostPaths)
   termination.expect(process)
   program.sqlite?.provide(process, env.disk, outside)
   yield* runProbe({ env, outside, enter: process.enter })
@@ -213,13 +214,13 @@ function sqliteFollower(
   traffic: ServiceTraffic,
   observed: ReturnType<typeof observeService>,
 ): NonNullable<Surroundings['followSqlite']> {
-  return ({ path, storage }) => {
+  return ({ path, storage, onHost }) => {
     const { name, folder } = program
     const opened = (file: string): void =>
       SQLITE_DATABASES.of(outside).add({
         program: name,
         host: env.node,
-        file: pathBelow(folder, file),
+        file: pathBelow(folder, onHost(file) ?? file),
         path: file,
         storage,
       })

@@ -61,6 +61,7 @@ describe('migrations', () => {
   })
 
   it('create extensions and rows with random keys, and programs get what the service gets', LONG, async () => {
+    writeFileSync(join(folder, 'package.json'), '{}')
     writeFileSync(
       join(folder, 'seed.cjs'),
       `const client = new (require('pg').Client)(process.env.OWN_URL.replace('5432', '5433'))

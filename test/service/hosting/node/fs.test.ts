@@ -137,9 +137,8 @@ it('keeps files of the project when the power fails after a change without a syn
   mkdirSync(join(folder, 'kept/inner'), { recursive: true })
   for (const name of ['appended', 'renamed', 'inner/file']) writeFileSync(join(folder, 'kept', name), 'real')
   // All that was not synced is lost: the bytes of a file, and the names in each folder.
-  const above = folder.split('/').map((_, depth, names) => `${names.slice(1, depth + 1).join('/')}/`)
-  const inside = ['kept/', 'kept/inner/', 'kept/outer/', 'kept/appended'].map(name => `${folder.slice(1)}/${name}`)
-  const fired = [...above, ...inside].map(path => ({ key: `lossy:alone:${path}:1`, value: 0 }))
+  const inside = ['', 'kept/', 'kept/inner/', 'kept/outer/', 'kept/appended'].map(name => `app/${name}`)
+  const fired = ['/', ...inside].map(path => ({ key: `lossy:alone:${path}:1`, value: 0 }))
   const source = `
 const fs = require('fs')
 const read = name => { try { return fs.readFileSync('kept/' + name, 'utf8') } catch { return '' } }

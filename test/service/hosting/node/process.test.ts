@@ -127,7 +127,7 @@ attempt(() => require('./addon.node'))
 print(isMainThread, require('cluster').isPrimary, require('inspector').url())`)
   expect(lines.filter((_, index) => index % 2 === 0).slice(0, 4)).toEqual([
     expect.stringMatching(
-      /^\/.*alone-\d+\.cjs asked for node:worker_threads \(Worker\), which the simulation does not offer: /,
+      /^alone-\d+\.cjs asked for node:worker_threads \(Worker\), which the simulation does not offer: /,
     ),
     expect.stringContaining('asked for node:child_process (execSync)'),
     expect.stringContaining('asked for node:dgram (a socket that receives'),

@@ -37,6 +37,8 @@ export interface TrialOptions {
   readonly coverage?: RunCoverage | undefined
   /** Of the programs' files. Default: `mjs` or `cjs`. */
   readonly ending?: string
+  /** The working directory, in which the programs are named after their hosts. Default: `folder`. */
+  readonly project?: string
   readonly environment?: Readonly<Record<string, string>>
   readonly simulation?: Partial<SimulationOptions>
   readonly followSqlite?: (env: Env) => ConnectionObserver
@@ -46,6 +48,7 @@ let programs = 0
 
 /** `sources`: the program of each host. It finds `print`, which writes a line of JSON. */
 export function trial(sources: Readonly<Record<string, string>>, options: TrialOptions = {}): Trial {
+  const { project = folder } = options
   const hosts = Object.keys(sources)
   const ends: Record<string, string> = {}
   const observer = {
@@ -61,7 +64,8 @@ export function trial(sources: Readonly<Record<string, string>>, options: TrialO
   const entries = Object.fromEntries(
     hosts.map(host => {
       const isModule = /^(?:import|export) /m.test(sources[host]!)
-      const file = join(folder, `${host}-${++programs}.${options.ending ?? (isModule ? 'mjs' : 'cjs')}`)
+      const name = project === folder ? `${host}-${++programs}` : host
+      const file = join(project, `${name}.${options.ending ?? (isModule ? 'mjs' : 'cjs')}`)
       const print =
         'function print(...all) { console.log(all.map(one => typeof one === "string" ? one : JSON.stringify(one)).join(" ")) }\n'
       writeFileSync(file, isModule ? `${sources[host]}\n${print}` : `${print}${sources[host]}`)
@@ -91,7 +95,7 @@ export function trial(sources: Readonly<Record<string, string>>, options: TrialO
             return options.answer?.(call)
           },
         },
-        { entry: entries[host]!, args: [], preload: [], folder, environment: options.environment ?? {} },
+        { entry: entries[host]!, args: [], preload: [], folder: project, environment: options.environment ?? {} },
       )
     })
   for (const host of hosts) start(host)

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
+import { Mounts } from '../../../../src/service/hosting/node/mounts.ts'
 import { prepareStacks } from '../../../../src/service/hosting/node/stacks.ts'
 import { callingStack } from '../../../../workloads/user/scripts/user-place.ts'
 
@@ -6,7 +7,11 @@ it('reports the stack of an error, but not the one in which the harness looks fo
   const { prepareStackTrace } = Error
   onTestFinished(() => void (Error.prepareStackTrace = prepareStackTrace))
   const titles: string[] = []
-  prepareStacks(() => title => void titles.push(title))
+  const owner = { mounts: new Mounts(process.cwd()), formatStack: undefined }
+  prepareStacks(
+    () => owner,
+    title => void titles.push(title),
+  )
   const stacks = [callingStack(), new RangeError('too late').stack]
   expect([stacks.map(stack => typeof stack), titles]).toEqual([['string', 'string'], ['RangeError: too late']])
 })

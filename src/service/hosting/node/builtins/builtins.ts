@@ -25,11 +25,7 @@ const PURE: ReadonlySet<string> = new Set([
   'assert',
   'assert/strict',
   'buffer',
-  'constants',
   'events',
-  'path',
-  'path/posix',
-  'path/win32',
   'punycode',
   'querystring',
   'readline',
@@ -39,7 +35,6 @@ const PURE: ReadonlySet<string> = new Set([
   'stream/promises',
   'stream/web',
   'string_decoder',
-  'url',
   'util/types',
 ])
 
@@ -101,8 +96,9 @@ export function builtinsOf(incarnation: Incarnation, parts: Parts, sqlite: () =>
     // The simulation offers `node:sqlite` even on versions of Node that lack it.
     if (name === 'sqlite') return sqlite()
     const make = replaced[name]
-    if (make !== undefined)
-      return name === 'process' ? make() : withRefusals(incarnation, name, exportsOf(name), make())
+    // These two are complete, and would otherwise get members that only the host has.
+    if (name === 'process' || name === 'constants') return make!()
+    if (make !== undefined) return withRefusals(incarnation, name, exportsOf(name), make())
     if (PURE.has(name)) return exportsOf(name)
     if (!REFUSED.has(name)) throw new Error(`No such built-in module: node:${name}`)
     return refusedModule(incarnation, name, exportsOf(name), ANSWERS[name], REFUSED.get(name))

@@ -1,6 +1,6 @@
 /** Replaces `node:os` for a simulated service. It describes the same small Linux machine wherever the trial runs. */
-import * as realOs from 'node:os'
 import type { Incarnation } from '../incarnation.ts'
+import { OS_CONSTANTS } from './linux-constants.ts'
 import { addressOf } from './net/addresses.ts'
 
 const MEMORY = 2 ** 30
@@ -10,7 +10,7 @@ export function osOf({ env }: Incarnation) {
     EOL: '\n',
     arch: () => 'x64',
     availableParallelism: () => 1,
-    constants: realOs.constants,
+    constants: OS_CONSTANTS,
     cpus: () => [{ model: 'simulated', speed: 1_000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } }],
     devNull: '/dev/null',
     endianness: () => 'LE',

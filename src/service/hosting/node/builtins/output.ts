@@ -45,14 +45,14 @@ export class OutputStream extends Writable {
     if (incarnation.isOver) return
     const lines = (this.rest + text).split('\n')
     this.rest = lines.pop()!
-    const { env, surroundings } = incarnation
+    const { env, mounts, surroundings } = incarnation
     for (const line of lines) {
       // NestJS and others colour their output even without a terminal.
       const plain = line.includes('\u001B') ? stripVTControlCharacters(line) : line
       surroundings.wrote(plain)
       // A replay prints its lines after the run, which is too late for someone at a breakpoint.
       if (env.isTraced && isInspected())
-        inspector()!.console.log(`${formatTime(env.peekNow())}  ${env.node}  ${masked(plain)}`)
+        inspector()!.console.log(`${formatTime(env.peekNow())}  ${env.node}  ${masked(mounts.withHostPaths(plain))}`)
     }
   }
 }

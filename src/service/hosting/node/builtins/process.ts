@@ -2,17 +2,16 @@
  * Builds the `process` object of a simulated service. Every property is defined here, so that nothing falls through to
  * the real process, which belongs to the harness.
  */
-import { constants } from 'node:os'
 import util, { format } from 'node:util'
-import { resolve } from 'node:path'
 import { decodeLeniently } from '../../../../base/files/file-text.ts'
 import { noteGiven, noteVariable, readForService } from '../../env-files.ts'
 import type { Incarnation } from '../incarnation.ts'
 import type { Surroundings } from '../../runtime.ts'
 import type { clocksOf } from '../../../../simulator/api/node/clock.ts'
+import { OS_CONSTANTS as constants } from './linux-constants.ts'
 import type { Output } from './output.ts'
 import { refuse } from './refuse.ts'
-import { systemError } from './system-error.ts'
+import { fileError, systemError } from './system-error.ts'
 import { validateFunction, withCode } from '../../../../simulator/api/node/validate.ts'
 
 const PID = 4242
@@ -20,9 +19,10 @@ const MEMORY = { rss: 2 ** 26, heapTotal: 2 ** 25, heapUsed: 2 ** 24, external: 
 const LIMIT = 2 ** 30
 const NO_TIME = { user: 0, system: 0 }
 const USER = 1_000
+const NODE = '/usr/local/bin/node'
 
 /** These properties are copied from the real process. */
-const SHARED = ['version', 'versions', 'release', 'features', 'config', 'allowedNodeEnvironmentFlags'] as const
+const SHARED = ['version', 'versions', 'features', 'allowedNodeEnvironmentFlags'] as const
 /** These functions are refused, because they would change or expose the real process. */
 const REFUSED = [
   'binding',
@@ -78,10 +78,12 @@ export function processOf(incarnation: Incarnation, parts: ProcessParts, options
   return signals as unknown as NodeJS.Process
 }
 
-function identityOf({ surroundings }: Incarnation, { output, builtin }: ProcessParts, options: ProcessOptions) {
-  let folder = options.folder
-  noteGiven([...Object.values(options.environment), ...options.args], folder)
-  const env = environmentOf({ NODE_ENV: 'production', ...options.environment }, surroundings.readsVariable)
+function identityOf({ surroundings, mounts }: Incarnation, { output, builtin }: ProcessParts, options: ProcessOptions) {
+  let folder = mounts.seen(options.folder)
+  const entry = mounts.seen(options.entry)
+  noteGiven([...Object.values(options.environment), ...options.args], options.folder)
+  const given = Object.entries(options.environment).map(([name, value]) => [name, mounts.withSeenPaths(value)])
+  const env = environmentOf({ NODE_ENV: 'production', ...Object.fromEntries(given) }, surroundings.readsVariable)
   return {
     env,
     pid: PID,
@@ -89,13 +91,15 @@ function identityOf({ surroundings }: Incarnation, { output, builtin }: ProcessP
     title: 'node',
     arch: 'x64',
     platform: 'linux',
-    argv: [process.execPath, options.entry, ...options.args],
+    argv: [NODE, entry, ...options.args.map(mounts.withSeenPaths)],
     argv0: 'node',
     execArgv: [],
-    execPath: process.execPath,
+    execPath: NODE,
+    release: { name: 'node' },
+    config: { target_defaults: {}, variables: { host_arch: 'x64', target_arch: 'x64' } },
     debugPort: 9229,
     cwd: () => folder,
-    chdir: (to: string) => void (folder = resolve(folder, to)),
+    chdir: (to: string) => void (folder = mounts.resolve(folder, to)),
     umask: () => 0o022,
     getuid: () => USER,
     geteuid: () => USER,
@@ -107,10 +111,9 @@ function identityOf({ surroundings }: Incarnation, { output, builtin }: ProcessP
     setgid() {},
     setegid() {},
     loadEnvFile(file = '.env') {
-      const found = util.parseEnv(decodeLeniently(readForService(resolve(folder, file), true))) as Record<
-        string,
-        string
-      >
+      const path = mounts.existing(mounts.resolve(folder, file))
+      if (path === undefined) throw fileError('ENOENT', 'open', file)
+      const found = util.parseEnv(decodeLeniently(readForService(path, true))) as Record<string, string>
       for (const [name, value] of Object.entries(found)) env[name] ??= value
     },
     stdout: output.stdout,

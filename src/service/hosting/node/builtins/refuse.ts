@@ -2,20 +2,15 @@
  * Throws the error that a service gets when it uses a feature that the simulation does not offer. The message names the
  * package or file that used the feature, and says what the user can do instead.
  */
+import { relative } from 'node:path/posix'
 import type { Incarnation } from '../incarnation.ts'
+import { installedAt } from '../modules/module-packages.ts'
+import { PROJECT } from '../mounts.ts'
+import { serviceCalls } from '../stacks.ts'
 
-const PACKAGE = /node_modules\/((?:@[^/\\]+\/)?[^/\\]+)(?!.*node_modules\/)/
-
-/** Returns the package of a stack frame, which is what the user would stub, or else the file. */
-function ownerOf(frame: string): string {
-  const file = /\(?((?:file:\/\/)?\/[^()]*?|[A-Za-z]:[^()]*?):\d+:\d+\)?$/.exec(frame)?.[1] ?? 'The service'
-  return PACKAGE.exec(file.replaceAll('\\', '/'))?.[1] ?? file.replace(/^file:\/\//, '')
-}
-
-/** Names the innermost package or file on the stack, skipping the package `except`. */
-function asker(except?: string): string {
-  const frames = (new Error().stack ?? '').split('\n').slice(1)
-  const owners = frames.filter(line => /[/\\]/.test(line) && !line.includes('node:')).map(ownerOf)
+/** Names the innermost package on the stack, which is what the user would stub, or else the project's file. */
+function asker({ mounts }: Incarnation, except?: string): string {
+  const owners = serviceCalls().map(({ file }) => installedAt(file)?.name ?? relative(PROJECT, mounts.seen(file)))
   return owners.find(owner => owner !== except) ?? 'The service'
 }
 
@@ -34,7 +29,7 @@ function refusal(incarnation: Incarnation, who: string, what: string, instead: s
 
 /** @throws RefusedError */
 export function refuse(incarnation: Incarnation, what: string, instead = 'give a stub for that module'): never {
-  throw refusal(incarnation, asker(), what, instead)
+  throw refusal(incarnation, asker(incarnation), what, instead)
 }
 
 /**
@@ -44,7 +39,7 @@ export function refuse(incarnation: Incarnation, what: string, instead = 'give a
  */
 export function refuseAddOn(incarnation: Incarnation, name: string, member: string): never {
   const what = `the native add-on ${name}${member === '' ? '' : ` (${member})`}`
-  const error = refusal(incarnation, asker(name), what, 'give a stub for its package')
+  const error = refusal(incarnation, asker(incarnation, name), what, 'give a stub for its package')
   incarnation.surroundings.refused?.(error.message)
   throw error
 }

@@ -8,7 +8,8 @@ import { builtinModules, createRequire, isBuiltin } from 'node:module'
 import * as realPerfHooks from 'node:perf_hooks'
 import * as realUtil from 'node:util'
 import * as realWorkers from 'node:worker_threads'
-import { sep } from 'node:path'
+import { constants as cryptoConstants } from 'node:crypto'
+import { posix } from 'node:path'
 import type { Incarnation } from '../incarnation.ts'
 import type { ModuleLoader } from '../modules/module-loader.ts'
 import { modulePaths } from '../modules/module-resolver.ts'
@@ -19,7 +20,10 @@ import { dgramOf } from './net/dgram.ts'
 import { dnsOf } from './net/dns.ts'
 import { lazy, type Parts } from './parts.ts'
 import { refusedModule } from './refused-module.ts'
+import { FILE_CONSTANTS, OS_CONSTANTS } from './linux-constants.ts'
 import { osOf } from './os.ts'
+import { pathOfUrl, pathsOf, urlsOf } from './paths.ts'
+import { SYSTEM_ERRORS } from './system-error.ts'
 
 export type Modules = Readonly<Record<string, () => object>>
 
@@ -28,6 +32,19 @@ export function replacedModules(incarnation: Incarnation, parts: Parts): Modules
     ...networkModules(incarnation, parts),
     ...timeModules(incarnation, parts),
     ...threadModules(incarnation, parts),
+    ...linuxModules(parts),
+  }
+}
+
+function linuxModules({ process: { cwd } }: Parts): Modules {
+  const paths = lazy(() => pathsOf(cwd))
+  const { dlopen, errno, priority, signals } = OS_CONSTANTS
+  return {
+    constants: () => ({ ...dlopen, ...errno, ...priority, ...signals, ...FILE_CONSTANTS, ...cryptoConstants }),
+    path: () => paths().posix,
+    'path/posix': () => paths().posix,
+    'path/win32': () => paths().win32,
+    url: () => urlsOf(cwd),
   }
 }
 
@@ -62,6 +79,7 @@ function timeModules(
   const { performance } = clocks
   const util = () => ({
     ...realUtil,
+    ...SYSTEM_ERRORS,
     // Node's version would print its warning on the harness's output.
     deprecate: (code: object, text: string) => {
       let hasWarned = false
@@ -102,7 +120,7 @@ function threadModules(incarnation: Incarnation, { loader, globals, process }: P
   return {
     async_hooks: () => hooksOf(incarnation),
     diagnostics_channel: () => channelsOf(incarnation),
-    module: () => moduleOf(loader()),
+    module: () => moduleOf(loader(), process.cwd),
     tty: () =>
       refusedModule(incarnation, 'tty', createRequire(import.meta.url)('node:tty') as Record<string, unknown>, {
         isatty: () => false,
@@ -112,9 +130,8 @@ function threadModules(incarnation: Incarnation, { loader, globals, process }: P
 }
 
 /** Builds `node:module`. Instrumentation libraries patch its methods, but only `_resolveFilename` takes effect. */
-function moduleOf(loader: ModuleLoader): object {
-  const near = (parent?: { readonly filename?: string }) =>
-    loader.createRequire(parent?.filename ?? process.cwd() + sep)
+function moduleOf(loader: ModuleLoader, cwd: () => string): object {
+  const near = (parent?: { readonly filename?: string }) => loader.createRequire(parent?.filename ?? `${cwd()}/`)
   class Module {
     readonly exports = {}
     readonly id: string
@@ -141,13 +158,16 @@ function moduleOf(loader: ModuleLoader): object {
   return Object.assign(VisibleModule, {
     Module: VisibleModule,
     builtinModules,
-    // Node's function throws for a name that is neither an absolute path nor the URL of a file.
-    createRequire: (from: string | URL) => (createRequire(from), loader.createRequire(from)),
+    createRequire(from: string | URL) {
+      // Node's function throws for a name that is neither an absolute path nor the URL of a file.
+      createRequire(String(from).startsWith('file:') ? pathOfUrl(from) : from)
+      return loader.createRequire(from)
+    },
     isBuiltin,
     _cache: loader.cache,
     _extensions: loader.extensions,
     _load: (id: string, parent?: object) => near(parent)(id),
-    _nodeModulePaths: (folder: string) => modulePaths(folder),
+    _nodeModulePaths: (folder: string) => modulePaths(folder, posix),
     enableCompileCache: () => ({ status: 3 }),
     findSourceMap: () => undefined,
     register() {},

@@ -1,10 +1,37 @@
-/** Creates operating system errors, such as ENOENT, in the form in which Node would report them to a service. */
+/** Creates operating system errors, such as ENOENT, in the form in which Node would report them on Linux. */
 import { getSystemErrorMap } from 'node:util'
+import { FURTHER_ERRNO, OS_CONSTANTS } from './linux-constants.ts'
 
-const texts = new Map([...getSystemErrorMap()].map(([errno, [code, text]]) => [code, { errno, text }] as const))
+/** The errors that libuv defines itself, such as EOF, have the same numbers on every host. */
+const texts = new Map(
+  [...getSystemErrorMap()].map(([onHost, [code, text]]) => {
+    const errno = -(OS_CONSTANTS.errno[code] ?? FURTHER_ERRNO[code] ?? -onHost)
+    return [code, { errno, onHost, text }] as const
+  }),
+)
 
-/** Returns libuv's negative number for an error code. */
-export const errnoOf = (code: string): number => texts.get(code)?.errno ?? -1
+/** Returns libuv's negative number for an error code on Linux. */
+const errnoOf = (code: string): number => texts.get(code)?.errno ?? -1
+
+/** Returns the host's number, from which Node's own `net` creates an error. `withLinuxErrno` corrects that error. */
+export const statusOf = (code: string): number => texts.get(code)?.onHost ?? -1
+
+export function withLinuxErrno<T>(error: T): T {
+  const { code = '', errno } = Object(error) as NodeJS.ErrnoException
+  const known = texts.get(code)
+  return known !== undefined && errno === known.onHost ? Object.assign(error as T & {}, { errno: known.errno }) : error
+}
+
+const errorMap = () => new Map([...texts].map(([code, { errno, text }]) => [errno, [code, text]] as const))
+const described = (errno: number, part: 0 | 1): string =>
+  errorMap().get(errno)?.[part] ?? `Unknown system error ${errno}`
+
+/** The functions of `node:util` that explain error numbers. */
+export const SYSTEM_ERRORS = {
+  getSystemErrorMap: errorMap,
+  getSystemErrorName: (errno: number) => described(errno, 0),
+  getSystemErrorMessage: (errno: number) => described(errno, 1),
+}
 
 /** Creates an error in the style of `node:net`. `target` is the subject of the call, such as an address. */
 export function systemError(code: string, syscall: string, target?: string): NodeJS.ErrnoException {

@@ -12,6 +12,10 @@ const TAKES_US = 50
 const KINDS = ['Deflate', 'Inflate', 'DeflateRaw', 'InflateRaw', 'Gzip', 'Gunzip', 'Unzip']
 const OTHER_KINDS = ['BrotliCompress', 'BrotliDecompress', 'ZstdCompress', 'ZstdDecompress']
 
+/** A gzip header names the operating system in this byte. */
+const SYSTEM_AT = 9
+const UNIX = 3
+
 type Done = (error?: Error | null, result?: unknown) => void
 type StreamClass = new (options?: object) => Transform
 
@@ -33,8 +37,19 @@ function flushOf(stream: Internals, piece: Uint8Array): number {
   return isLast ? stream._finishFlushFlag : typeof asked === 'number' ? asked : stream._defaultFlushFlag
 }
 
+/** The gzip streams that have written their header. */
+const begun = new WeakSet<Internals>()
+
+function gzipSync(...given: Parameters<typeof realZlib.gzipSync>): unknown {
+  const result: Buffer & { readonly buffer: unknown } = realZlib.gzipSync(...given)
+  // With the option `info`, the bytes are a field of the result.
+  const bytes = Buffer.isBuffer(result.buffer) ? result.buffer : result
+  bytes[SYSTEM_AT] = UNIX
+  return result
+}
+
 /** Processes a chunk as Node's `processChunkSync` and `processCallback` do. Returns false after an error. */
-function compress(stream: Internals, piece: Uint8Array): boolean {
+function compress(stream: Internals, piece: Uint8Array, isGzip: boolean): boolean {
   const { _chunkSize: size, _writeState: state } = stream
   const flush = flushOf(stream, piece)
   for (let from = 0; ;) {
@@ -47,6 +62,10 @@ function compress(stream: Internals, piece: Uint8Array): boolean {
     const unread = state[1]!
     stream.bytesWritten += left - unread
     from += left - unread
+    if (free < size && isGzip && !begun.has(stream)) {
+      begun.add(stream)
+      target[SYSTEM_AT] = UNIX
+    }
     if (free < size) stream.push(target.subarray(0, size - free))
     if (free === 0) continue
     // What follows the end of the compressed data is ignored.
@@ -56,14 +75,14 @@ function compress(stream: Internals, piece: Uint8Array): boolean {
 }
 
 export function zlibOf(incarnation: Incarnation): Readonly<Record<string, unknown>> {
-  const exports: Record<string, unknown> = { ...realZlib }
+  const exports: Record<string, unknown> = { ...realZlib, gzipSync }
   for (const name of [...KINDS, ...OTHER_KINDS]) {
     const Real = Reflect.get(realZlib, name) as StreamClass | undefined
     if (Real === undefined) continue
     const Stream = callable(
       class extends oldStyle(Real) {
         override _transform(piece: Uint8Array, _encoding: string, done: Done): void {
-          if (compress(this as unknown as Internals, piece)) incarnation.later(done, TAKES_US)
+          if (compress(this as unknown as Internals, piece, name === 'Gzip')) incarnation.later(done, TAKES_US)
         }
       },
     )
@@ -71,7 +90,7 @@ export function zlibOf(incarnation: Incarnation): Readonly<Record<string, unknow
     exports[`create${name}`] = (options?: object) => new Stream(options)
   }
   for (const [name, code] of Object.entries(realZlib)) {
-    const sync: unknown = Reflect.get(realZlib, `${name}Sync`)
+    const sync: unknown = exports[`${name}Sync`]
     if (typeof code === 'function' && typeof sync === 'function') exports[name] = withCallback(incarnation, sync)
   }
   return exports

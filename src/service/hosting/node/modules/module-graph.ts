@@ -3,8 +3,8 @@
  * into generators. The order is that of the language: a module runs after all its imports, and waits for those with
  * top-level `await`.
  */
-import { dirname } from 'node:path'
-import { pathToFileURL } from 'node:url'
+import { dirname } from 'node:path/posix'
+import { urlOfPath } from '../builtins/paths.ts'
 import { addNames, emptyNamespace, ExportsAsNames, type Namespace } from './module-namespace.ts'
 import type { Kind } from './module-packages.ts'
 import type { ModuleCode } from './module-source.ts'
@@ -45,6 +45,8 @@ export interface GraphOptions {
   readonly commonOf: (file: string) => { exports: unknown }
   readonly resolve: (id: string, from: string) => string
   readonly isMain: (file: string) => boolean
+  /** Returns the path at which the process sees a file. */
+  readonly seen: (file: string) => string
 }
 
 export interface Located {
@@ -58,7 +60,7 @@ const addresses = new Map<string, string>()
 
 function addressOf(file: string): string {
   let address = addresses.get(file)
-  if (address === undefined) addresses.set(file, (address = pathToFileURL(file).href))
+  if (address === undefined) addresses.set(file, (address = urlOfPath(file).href))
   return address
 }
 
@@ -76,7 +78,7 @@ export class ModuleGraph {
     const added: EsModule[] = []
     const module = this.link(located, added)
     for (const one of added) this.addStars(one, false)
-    for (const one of added) checkNames(one)
+    for (const one of added) checkNames(one, this.options.seen)
     this.evaluate(module)
     return module
   }
@@ -126,7 +128,8 @@ export class ModuleGraph {
   private metaOf({ file, suffix }: Located): object {
     const resolve = (id: string): string => this.options.resolve(id, file)
     const main = this.options.isMain(file + suffix)
-    return { __proto__: null, dirname: dirname(file), filename: file, main, resolve, url: addressOf(file) + suffix }
+    const filename = this.options.seen(file)
+    return { __proto__: null, dirname: dirname(filename), filename, main, resolve, url: addressOf(filename) + suffix }
   }
 
   /** Adds the names of `export * from` that the module lacks. CommonJS names are added only with `haveRun`. */
@@ -254,7 +257,7 @@ export const isAssigned = ({ exports }: { readonly exports: unknown }): boolean 
   Object.keys(exports).length > 0
 
 /** Throws if an imported name is not exported. TypeScript files are exempt, because they may import types. */
-function checkNames({ file, code, links }: EsModule): void {
+function checkNames({ file, code, links }: EsModule, seen: GraphOptions['seen']): void {
   if (code.isTyped) return
   code.names.forEach((names, index) => {
     const from = links[index]!
@@ -263,7 +266,7 @@ function checkNames({ file, code, links }: EsModule): void {
     if (missing === undefined) return
     const text = `The requested module '${code.requests[index]}' does not provide an export named '${missing}'`
     const error = new SyntaxError(text)
-    error.stack = `${pathToFileURL(file).href}\n${error.stack}`
+    error.stack = `${addressOf(seen(file))}\n${error.stack}`
     throw error
   })
 }

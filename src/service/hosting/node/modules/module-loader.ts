@@ -1,17 +1,19 @@
 /**
  * Implements `require` and `import` for one process of a simulated service. Each process has its own loader, so a
- * restart evaluates all modules again. The loader also substitutes stubs and simulated built-in modules.
+ * restart evaluates all modules again. The loader also substitutes stubs and simulated built-in modules. It works with
+ * the host's paths, and converts those that it exchanges with the service.
  */
 import { readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { dirname, join, posix } from 'node:path'
 import { decodeLeniently } from '../../../../base/files/file-text.ts'
 import { noteFileRead } from '../../secrets/file-settings.ts'
+import { pathOfUrl, urlOfPath } from '../builtins/paths.ts'
 import { lazyExports, loadsLazily, SCRATCH_MODULE, scratchBuffer } from './costly-packages.ts'
 import type { GlobalBindings } from './global-bindings.ts'
 import { type EsModule, exposeEarly, isAssigned, type Located, ModuleGraph, type OtherModule } from './module-graph.ts'
 import { requiredNamespace } from './module-namespace.ts'
 import { codedError, type Kind } from './module-packages.ts'
+import { type ModuleMounts, specifierOnHost, withSeenPaths } from './module-paths.ts'
 import { isBuiltin, modulePaths, type ModuleResolver, TYPED } from './module-resolver.ts'
 import type { ModuleSources } from './module-source.ts'
 import { acceptAnyMongodbUrl } from './mongodb-options.ts'
@@ -60,6 +62,7 @@ export interface LoaderOptions {
   readonly refuse: (name: string, member: string) => never
   /** Returns the service's working directory. */
   readonly cwd: () => string
+  readonly mounts: ModuleMounts
 }
 
 /** These hooks compile TypeScript on loading. They are disabled, because the loader does that itself. */
@@ -85,10 +88,11 @@ export class ModuleLoader {
 
   constructor(options: LoaderOptions) {
     this.options = options
-    this.natives = new NativeAddOns(options.resolver.packages, options.refuse)
+    this.natives = new NativeAddOns(options.resolver.packages, options.refuse, options.mounts.seen)
     this.graph = new ModuleGraph({
       locate: (id, from, kind) => this.locate(id, from, kind, undefined, false),
       isMain: file => file === this.program,
+      seen: options.mounts.seen,
       commonOf: file => this.newCommon(file, this.main),
       resolve: (id, from) => this.resolveAddress(id, from),
       begin: ({ file, code }, common) => {
@@ -125,14 +129,21 @@ export class ModuleLoader {
   }
 
   /** Implements `createRequire` of `node:module`. */
-  readonly createRequire = (from: string | URL): Require => {
-    const text = String(from)
-    return this.requireOf(text.startsWith('file:') ? fileURLToPath(text) : text, undefined)
+  readonly createRequire = (from: string | URL): Require =>
+    this.requireOf(this.onHost(String(from).startsWith('file:') ? pathOfUrl(from) : String(from)), undefined)
+
+  private onHost(path: string): string {
+    return this.options.mounts.onHost(posix.normalize(path)) ?? path
+  }
+
+  private resolve(id: string, from: string, kind: Kind): string {
+    const { mounts, resolver } = this.options
+    return withSeenPaths(mounts, () => resolver.resolve(specifierOnHost(mounts, id, kind), from, kind))
   }
 
   /** Finds a module or its replacement. `canCatch` is false for a static `import`, whose errors nobody can catch. */
   private locate(id: string, from: string, kind: Kind, parent?: CommonModule, canCatch = true): Located | OtherModule {
-    const { builtin, resolver, standIns } = this.options
+    const { builtin, cwd, mounts, standIns } = this.options
     const standIn = standIns.get(id) ?? standIns.get(id.replace(/^node:/, ''))
     // A stub may load the module that it replaces.
     if (standIn !== undefined && standIn !== from) return this.at(standIn, parent)
@@ -146,14 +157,14 @@ export class ModuleLoader {
     }
     const isPackage = !id.startsWith('.')
     if (isPackage && (COMPILERS.test(id) || (STACK_MAPPER.test(id) && TYPED.test(this.program)))) return IDLE_HOOK
-    const own = kind === 'require' ? this.resolveFilename?.(id, parent ?? { filename: from }) : undefined
-    const file = resolver.resolve(own ?? id, from, kind)
+    const own = kind === 'require' ? this.resolveFilename?.(id, parent ?? { filename: mounts.seen(from) }) : undefined
+    const file = this.resolve(own ?? id, from, kind)
     const suffix = kind === 'import' && /^(?:\.|\/|file:)/.test(id) ? (/[?#].*/s.exec(id)?.[0] ?? '') : ''
     const located = this.at(file, parent, suffix)
     if (!isPackage || file.endsWith('.node')) return located
     if (id === METADATA_HELPER) return { exports: () => withClassesOnly(this.exportsOf(located)) }
     if (GLOB_PACKAGES.has(id) && TYPED.test(this.program))
-      return { exports: () => searchingSources(this.exportsOf(located), this.program, this.options.cwd) }
+      return { exports: () => searchingSources(this.exportsOf(located), { program: this.program, cwd, mounts }) }
     if ('code' in located && !this.natives.isDeclared(file)) return located
     if ('code' in located && kind === 'import') return this.withAddOn(located, from, canCatch)
     return { exports: () => this.natives.load(file, from, canCatch, () => this.exportsOf(located)) }
@@ -169,43 +180,44 @@ export class ModuleLoader {
     if (/\.d\.[cm]?ts$/.test(file)) return { exports: () => ({}) }
     if (file.endsWith('.node')) return { exports: () => this.natives.addOn(file) }
     if (!file.endsWith('.json')) {
-      const code = this.options.sources.compile(file)
+      const code = withSeenPaths(this.options.mounts, () => this.options.sources.compile(file))
       if (code.kind === 'module') return { file, suffix, code }
     }
     return { exports: () => this.loadCommon(file, parent).exports }
   }
 
   private loadCommon(file: string, parent: CommonModule | undefined): CommonModule {
-    const known = this.cache[file]
+    const filename = this.options.mounts.seen(file)
+    const known = this.cache[filename]
     if (known !== undefined) return known
     const module = this.newCommon(file, parent)
-    this.cache[file] = module
+    this.cache[filename] = module
     parent?.children.push(module)
     try {
-      if (file.endsWith('.json')) module.exports = parseJson(file)
-      else this.runCommon(module)
+      if (file.endsWith('.json')) module.exports = parseJson(file, filename)
+      else this.runCommon(module, file)
       this.options.sources.schemas.speedUp(file, module.exports)
       acceptAnyMongodbUrl(file, module.exports)
     } catch (error) {
-      delete this.cache[file]
+      delete this.cache[filename]
       throw error
     }
     module.loaded = true
     return module
   }
 
-  private runCommon(module: CommonModule): void {
+  private runCommon(module: CommonModule, file: string): void {
     const { sources, globals, importerAt } = this.options
-    const compiled = sources.compile(module.filename)
+    const compiled = sources.compile(file)
     const variables = this.variablesOf(module)
-    const importer = importerAt(module.filename)
+    const importer = importerAt(file)
     if (compiled.kind !== 'compiled')
       return void (globals.evaluate(compiled.code, importer) as Function).call(module.exports, ...variables)
     const own = new CompiledModule(module.exports as object, {
       settings: compiled.settings,
       namespaces: this.graph.others,
       require: module.require,
-      import: id => this.import(id, module.filename),
+      import: id => this.import(id, file),
     })
     ;(globals.evaluate(compiled.code, importer, ...variables) as Function).call(module.exports, own)
     own.settle(name => compiled.changing.has(name))
@@ -213,14 +225,16 @@ export class ModuleLoader {
 
   private newCommon(file: string, parent: CommonModule | undefined): CommonModule {
     const isMain = file === this.program
+    const filename = this.options.mounts.seen(file)
+    const path = posix.dirname(filename)
     const module: CommonModule = {
       exports: {},
-      id: isMain ? '.' : file,
-      filename: file,
-      path: dirname(file),
+      id: isMain ? '.' : filename,
+      filename,
+      path,
       loaded: false,
       children: [],
-      paths: modulePaths(dirname(file)),
+      paths: modulePaths(path, posix),
       parent: isMain ? null : parent,
       require: undefined as never,
     }
@@ -234,21 +248,23 @@ export class ModuleLoader {
   }
 
   private requireOf(file: string, module: CommonModule | undefined): Require {
-    const { resolver } = this.options
+    const { cwd, mounts } = this.options
     const resolve = (id: string, options?: { readonly paths?: readonly string[] | undefined }): string => {
       if (isBuiltin(id)) return id
-      const [first, ...others] = options?.paths?.map(path => join(path, 'paths.js')) ?? [file]
+      const [first, ...others] = options?.paths?.map(path => this.onHost(posix.resolve(cwd(), path, 'paths.js'))) ?? [
+        file,
+      ]
       for (const from of [first!, ...others].slice(0, -1)) {
         try {
-          return resolver.resolve(id, from, 'require')
+          return mounts.seen(this.resolve(id, from, 'require'))
         } catch {
           // The module may be under one of the other paths.
         }
       }
-      return resolver.resolve(id, others.at(-1) ?? first!, 'require')
+      return mounts.seen(this.resolve(id, others.at(-1) ?? first!, 'require'))
     }
     return Object.assign((id: string) => this.require(id, file, module), {
-      resolve: Object.assign(resolve, { paths: () => [...modulePaths(dirname(file))] }),
+      resolve: Object.assign(resolve, { paths: () => modulePaths(posix.dirname(mounts.seen(file)), posix) }),
       main: this.main,
       cache: this.cache,
       extensions: this.extensions,
@@ -269,7 +285,7 @@ export class ModuleLoader {
     if (pending !== undefined)
       throw codedError(
         'ERR_REQUIRE_ASYNC_MODULE',
-        `require() cannot be used on an ESM graph with top-level await. Use import() instead. Requiring ${file}`,
+        `require() cannot be used on an ESM graph with top-level await. Use import() instead. Requiring ${this.options.mounts.seen(file)}`,
       )
     if (!module.hasRun) exposeEarly(module)
     return common !== undefined && isAssigned(common) ? common.exports : requiredNamespace(namespace, code.isCommon)
@@ -292,9 +308,10 @@ export class ModuleLoader {
   /** Implements `import.meta.resolve`. */
   private resolveAddress(id: string, from: string): string {
     if (isBuiltin(id)) return id.startsWith('node:') ? id : `node:${id}`
+    const { seen } = this.options.mounts
     // Paths and URLs resolve even if the file does not exist.
-    if (/^(?:\.|\/|[a-z]+:)/.test(id)) return new URL(id, pathToFileURL(from)).href
-    return pathToFileURL(this.options.resolver.resolve(id, from, 'import')).href
+    if (/^(?:\.|\/|[a-z]+:)/.test(id)) return new URL(id, urlOfPath(seen(from))).href
+    return urlOfPath(seen(this.resolve(id, from, 'import'))).href
   }
 }
 
@@ -311,12 +328,12 @@ function withStack(error: NodeJS.ErrnoException & { readonly requireStack?: stri
   return error
 }
 
-function parseJson(file: string): unknown {
+function parseJson(file: string, filename: string): unknown {
   noteFileRead(file)
   try {
     return JSON.parse(decodeLeniently(readFileSync(file)))
   } catch (error) {
-    if (error instanceof Error) error.message = `${file}: ${error.message}`
+    if (error instanceof Error) error.message = `${filename}: ${error.message}`
     throw error
   }
 }

@@ -10,6 +10,7 @@ import type * as Oxc from 'oxc-resolver'
 import { isInPackages } from '../../../../base/files/native-path.ts'
 import { SEARCHED_FOLDERS } from '../../../../base/runtime/searched-folders.ts'
 import { codedError, type Kind, Packages } from './module-packages.ts'
+import { oxcPackages } from './oxc-packages.ts'
 import { buildFoldersOf, settingsOf } from './typescript/settings.ts'
 import { HELPERS } from './typescript/transform.ts'
 
@@ -116,7 +117,7 @@ export class ModuleResolver {
   }
 
   private factoryWith(options: Oxc.NapiResolveOptions): Oxc.ResolverFactory {
-    this.first ??= new (require('oxc-resolver') as typeof Oxc).ResolverFactory()
+    this.first ??= new (oxcPackages()['oxc-resolver'].ResolverFactory)()
     return this.first.cloneWithOptions(options)
   }
 
@@ -176,12 +177,12 @@ const optionsOf = (kind: Kind, mode: Mode): Oxc.NapiResolveOptions => ({
 const searched = new Map<string, readonly string[]>()
 
 /** Returns `module.paths`: the node_modules folders that are searched from this folder. */
-export function modulePaths(folder: string): string[] {
+export function modulePaths(folder: string, path = { basename, dirname, join }): string[] {
   let paths = searched.get(folder)
   if (paths === undefined) {
-    const parent = dirname(folder)
-    const own = basename(folder) === 'node_modules' ? [] : [join(folder, 'node_modules')]
-    searched.set(folder, (paths = parent === folder ? own : [...own, ...modulePaths(parent)]))
+    const parent = path.dirname(folder)
+    const own = path.basename(folder) === 'node_modules' ? [] : [path.join(folder, 'node_modules')]
+    searched.set(folder, (paths = parent === folder ? own : [...own, ...modulePaths(parent, path)]))
   }
   return [...paths]
 }

@@ -29,6 +29,7 @@ import {
 import { type ModuleResolver, TYPED } from './module-resolver.ts'
 import { KnownSchemas } from './module-schemas.ts'
 import { type Aligned, sourceMapComment, withSourceLines } from './source-lines.ts'
+import { withOwnStackSettings } from './stack-settings.ts'
 import { Declarations } from './typescript/declarations.ts'
 import { type Settings, settingsOf } from './typescript/settings.ts'
 import { lowered, withoutTypes } from './typescript/transform.ts'
@@ -171,7 +172,7 @@ export class ModuleSources {
     const outside = `(function(${BINDINGS}){${opening}`
     const before = `${outside}(${heads[1]}{${edited.prologue}`
     const comment = transformed === undefined ? '' : sourceMapComment(transformed, edited, before.length)
-    const text = `${before}${edited.text}\n})${closing}})`
+    const text = withOwnStackSettings(`${before}${edited.text}\n})${closing}})`)
     const build = (coverage: RunCoverage | undefined) => {
       const map = new CodeMap(file, before.length, edited.shifts, transformed)
       const isGenerated = this.generated.has(file)

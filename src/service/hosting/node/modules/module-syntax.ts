@@ -1,11 +1,8 @@
 /** Gives the module loader its syntax tools: parsing with oxc, walking trees, and edits that keep line numbers. */
-import { createRequire } from 'node:module'
 import type * as Oxc from 'oxc-parser'
+import { oxcPackages } from './oxc-packages.ts'
 
-const require = createRequire(import.meta.url)
-let loaded: typeof Oxc | undefined
-/** Loads the parser on first use, so that commands without a service start faster. */
-const oxc = (): typeof Oxc => (loaded ??= require('oxc-parser') as typeof Oxc)
+const oxc = (): typeof Oxc => oxcPackages()['oxc-parser']
 
 export type Node = Oxc.Node
 export type NodeOf<T extends string> = Node & { readonly type: T }

@@ -20,6 +20,8 @@ const ADD_ON = /\.node$|\bbuild[/\\](?:Release|Debug)[/\\]/
 export class NativeAddOns {
   private readonly packages: Packages
   private readonly refuse: (name: string, member: string) => never
+  /** Returns the path at which the process sees a file. */
+  private readonly seen: (file: string) => string
   /** Maps each file that failed to load to its error and its stub. */
   private readonly failures = new Map<string, { readonly error: unknown; readonly stub: unknown }>()
   /** Counts failed attempts to load an add-on. `load` restores the count, so it sees only those of its package. */
@@ -27,7 +29,8 @@ export class NativeAddOns {
   /** An installed package is being loaded. */
   private isLoading = false
 
-  constructor(packages: Packages, refuse: NativeAddOns['refuse']) {
+  constructor(packages: Packages, refuse: NativeAddOns['refuse'], seen: NativeAddOns['seen']) {
+    this.seen = seen
     this.packages = packages
     this.refuse = refuse
   }
@@ -39,7 +42,8 @@ export class NativeAddOns {
 
   /** Loads a `.node` file. Packages delegate this to helper packages, so any calling package may catch the error. */
   addOn(file: string): unknown {
-    return isExpected(name => name !== undefined) ? this.fail(file) : this.stub(installedAt(file)?.name ?? file)
+    const path = this.seen(file)
+    return isExpected(name => name !== undefined) ? this.fail(path) : this.stub(installedAt(file)?.name ?? path)
   }
 
   private fail(name: string): never {

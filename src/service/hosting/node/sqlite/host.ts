@@ -26,13 +26,16 @@ export class SqliteHost {
     const engine = (this.engine ??= new Engine({
       storage: machineStorage(new Overlay(incarnation, this.folder)),
       now: () => incarnation.env.wallClock(),
-      // The thread's time zone is set to that of the service.
-      zoneOffsetMs: timeMs => -60_000 * new Date(timeMs).getTimezoneOffset(),
+      zoneOffsetMs: timeMs => incarnation.timeZone.offsetAt(timeMs),
       draw: () => incarnation.draw(),
       requireAlive: () => incarnation.requireAlive(),
     }))
     const observe = (path: string | undefined): ConnectionObserver | undefined =>
-      incarnation.surroundings.followSqlite?.({ path, storage: engine.machine.storage })
+      incarnation.surroundings.followSqlite?.({
+        path,
+        storage: engine.machine.storage,
+        onHost: incarnation.mounts.onHost,
+      })
     return new Connection(engine, source, { ...options, observe })
   }
 }

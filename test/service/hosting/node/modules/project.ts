@@ -48,6 +48,8 @@ export class Host {
         throw new Error(`refused the native add-on ${name} (${member})`)
       },
       cwd: () => dirname(file),
+      // With the host's paths, the output can be compared with Node's.
+      mounts: { seen: path => path, onHost: path => path, withSeenPaths: text => text },
     })
     try {
       await loader.run(file)

@@ -1,6 +1,6 @@
 /** What services can send to others must be the same on all versions of Node, and in all builds of the harness. */
 import { expect, it } from 'vitest'
-import { folder, output, trial } from '../programs.ts'
+import { output, trial } from '../programs.ts'
 
 it('stacks contain the code of the service, without the harness and lines of Node', async () => {
   const lines = await output(`
@@ -11,14 +11,11 @@ require('net').connect(1, 'alone').on('error', ({ stack }) => print(stack))
 try { JSON.parse('{"a":1 x') } catch ({ message }) { print(message) }
 try { Buffer.alloc('x') } catch ({ stack }) { print(stack.split('\\n')[0]) }
 `)
-  const text = lines.join('\n').replaceAll(folder, '')
-  expect(text).toMatch(/^Error: event\n    at EventEmitter\.<anonymous> \(\/alone-\d+\.cjs:4:\d+\)\n/)
-  expect(text).toContain('    at EventEmitter.emit (node:events)\n')
-  expect(text).toMatch(
-    /Error: timer\n    at \S*Timeout\S* \(?\/alone-\d+\.cjs:5:\d+\)?|Error: timer\n    at \/alone-\d+\.cjs:5:\d+/,
-  )
+  const text = lines.join('\n').replace(/alone-\d+/g, 'alone')
+  expect(text).toMatch(/^Error: event\n    at \/app\/alone\.cjs:4:40\n    at \/app\/alone\.cjs:4:67\n/)
+  expect(text).toContain('Error: timer\n    at /app/alone.cjs:5:24\n')
   expect(text).toContain('Error: connect ECONNREFUSED')
-  expect(text).not.toMatch(/src\/|\.ts:|node:internal|line 1 column/)
+  expect(text).not.toMatch(/src\/|\.ts:|node:|line 1 column/)
   expect(text).toContain(`Expected ',' or '}' after property value in JSON at position 7\n`)
   expect(text).toContain('TypeError [ERR_INVALID_ARG_TYPE]: The "size" argument')
 })

@@ -9,7 +9,9 @@ import type { Incarnation } from '../../incarnation.ts'
 import { callable, oldStyle } from '../../../../../simulator/api/node/callable.ts'
 import type { WithOwnDates } from '../../../../../simulator/api/node/own-dates.ts'
 import type { RandomSource } from '../../../../../simulator/api/node/random.ts'
+import { FILE_CONSTANTS as constants } from '../linux-constants.ts'
 import type { Output } from '../output.ts'
+import { pathOfUrl } from '../paths.ts'
 import { refuse } from '../refuse.ts'
 import { fileHandlesOf, openFolder } from './file-handle.ts'
 import { asFileError, OpenFiles, withDiskErrors } from './open-files.ts'
@@ -39,7 +41,7 @@ export function filesOf(
   withOwnDates: WithOwnDates,
 ): FileModules {
   const overlay = new Overlay(incarnation, folder)
-  const files = new OpenFiles(overlay, output, incarnation.surroundings.usedFile)
+  const files = new OpenFiles(overlay, output, usesOnHost(incarnation))
   const operations = operationsOf(overlay, files, randomSource, withOwnDates)
   const forms = formsOf(incarnation, operations)
   const { sync, later } = forms
@@ -58,7 +60,7 @@ export function filesOf(
   Object.defineProperty(sync['realpathSync'], 'native', { value: sync['realpathSync'] })
   Object.defineProperty(later['realpath'], 'native', { value: later['realpath'] })
   const watching = { watch: () => watcher(), watchFile: () => watcher(), unwatchFile() {} }
-  const { constants, Dirent, Stats, Dir } = realFs
+  const { Dirent, Stats, Dir } = realFs
   const promises = { ...forms.promised, ...fileHandlesOf(forms.promised), constants, watch: watchForever }
   return {
     promises,
@@ -80,6 +82,15 @@ export function filesOf(
       promises,
     },
   }
+}
+
+/** The trace names the user's files. Only the detail of a renaming is a path. */
+function usesOnHost({ surroundings: { usedFile }, mounts }: Incarnation): OpenFiles['used'] {
+  const onHost = (path: string): string => mounts.onHost(path) ?? path
+  return (
+    usedFile &&
+    ((use, path, detail) => usedFile(use, onHost(path), use === 'renames' ? onHost(String(detail)) : detail))
+  )
 }
 
 /** Only the promise forms take their data from a stream or another iterable. */
@@ -206,14 +217,16 @@ function streamsOf({ open, close, read, write, writev, fsync }: Forms['later']) 
     ...(typeof given === 'string' ? { encoding: given } : (given as object | undefined)),
     fs: { open, close, read, write, writev, fsync },
   })
+  // Node would convert a URL by the rules of the host.
+  const plain = (path: PathLike): PathLike => (path instanceof URL ? pathOfUrl(path) : path)
   class ReadStream extends oldStyle(realFs.ReadStream) {
     constructor(path: PathLike, options?: unknown) {
-      super(...([path, withOwn(options)] as unknown as []))
+      super(...([plain(path), withOwn(options)] as unknown as []))
     }
   }
   class WriteStream extends oldStyle(realFs.WriteStream) {
     constructor(path: PathLike, options?: unknown) {
-      super(...([path, withOwn(options)] as unknown as []))
+      super(...([plain(path), withOwn(options)] as unknown as []))
     }
   }
   // graceful-fs inherits from these classes by calling them without `new`.

@@ -1,14 +1,12 @@
 /** Keeps the file descriptor table of a simulated service. Descriptors 0, 1 and 2 are stdin, stdout and stderr. */
-import { constants } from 'node:fs'
 import { DiskError, type File } from '../../../../../simulator/api/disk.ts'
 import type { Surroundings } from '../../../runtime.ts'
+import { FILE_CONSTANTS } from '../linux-constants.ts'
 import type { Output } from '../output.ts'
 import { fileError } from '../system-error.ts'
 import type { Overlay, PathLike } from './overlay.ts'
 
-const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = constants
-// Windows lacks these two, but has flags such as `as`. It gets the values of Linux.
-const { O_SYNC = 0o4010000, O_DSYNC = 0o10000 } = constants
+const { O_APPEND, O_CREAT, O_DSYNC, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = FILE_CONSTANTS
 const CREATES = O_CREAT | O_TRUNC
 
 const FLAGS: Readonly<Record<string, number>> = {

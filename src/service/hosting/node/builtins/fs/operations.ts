@@ -2,10 +2,10 @@
  * Implements the operations of `node:fs` on the files that a simulated service sees. All of them are synchronous;
  * file-module.ts derives the callback and promise forms.
  */
-import { constants } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join } from 'node:path/posix'
 import type { WithOwnDates } from '../../../../../simulator/api/node/own-dates.ts'
 import type { RandomSource } from '../../../../../simulator/api/node/random.ts'
+import { FILE_CONSTANTS } from '../linux-constants.ts'
 import { fileError } from '../system-error.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { Overlay, PathLike } from './overlay.ts'
@@ -110,7 +110,7 @@ function ofContent(overlay: Overlay, files: OpenFiles) {
       const source = overlay.pathOf(from)
       const target = overlay.pathOf(to)
       if (overlay.need(source, 'copyfile') === 'directory') throw fileError('EISDIR', 'copyfile', source, target)
-      const flag = (mode & constants.COPYFILE_EXCL) === 0 ? 'w' : 'wx'
+      const flag = (mode & FILE_CONSTANTS.COPYFILE_EXCL) === 0 ? 'w' : 'wx'
       writeFile(target, Buffer.from(overlay.read(source)), { flag })
     },
   }

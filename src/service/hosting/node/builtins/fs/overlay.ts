@@ -1,39 +1,26 @@
 /**
- * Implements the overlay file system of a simulated service. The lower layer is the real disk, which is only read. The
- * upper layer is the simulated disk of the service's machine, which receives all writes.
+ * Implements the overlay file system of a simulated service. The lower layer holds the mounted folders of the host,
+ * which are only read. The upper layer is the simulated disk of the service's machine, which receives all writes.
  */
-import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
-import { homedir, tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { isInPackages, withSlashes } from '../../../../../base/files/native-path.ts'
+import { readdirSync, realpathSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path/posix'
 import type { Disk, File, FileSystem } from '../../../../../simulator/api/disk.ts'
 import { readForService } from '../../../env-files.ts'
 import { noteFileRead } from '../../../secrets/file-settings.ts'
 import type { Incarnation } from '../../incarnation.ts'
+import type { Mounts } from '../../mounts.ts'
+import { pathOfUrl } from '../paths.ts'
 import { fileError } from '../system-error.ts'
 
 export type Kind = 'file' | 'directory'
 export type PathLike = string | Uint8Array | URL
-
-/** These real folders are hidden from the service, because their content changes or belongs to other programs. */
-const HIDDEN = ['/proc', '/sys', '/dev', '/run', '/tmp', '/var', tmpdir(), ...homeFolders()].map(
-  folder => `${withSlashes(folder)}/`,
-)
-/** Returns no folder in a container whose user has no entry in the password database. */
-function homeFolders(): string[] {
-  try {
-    return [homedir()]
-  } catch {
-    return []
-  }
-}
 
 /** Folders that every machine has. */
 const USUAL = [
   '/',
   '/data',
   '/dev',
+  '/etc',
   '/home',
   '/home/service',
   '/run',
@@ -55,22 +42,12 @@ interface Notes {
 
 const notesOf = new WeakMap<Disk, Notes>()
 
-/** Finds the topmost folder with a package.json or .git, because a service may read its whole workspace. */
-function projectOf(folder: string): string {
-  let found = folder
-  for (let at = folder; dirname(at) !== at; at = dirname(at))
-    if (existsSync(join(at, 'package.json')) || existsSync(join(at, '.git'))) found = at
-  return found
-}
-
-const projects = new Map<string, string>()
-
 export class Overlay {
   readonly notes: Notes
   private readonly incarnation: Incarnation
   private readonly disk: FileSystem
   private readonly folder: () => string
-  private readonly project: string
+  private readonly mounts: Mounts
 
   /** @param folder returns the working directory */
   constructor(incarnation: Incarnation, folder: () => string) {
@@ -78,9 +55,7 @@ export class Overlay {
     this.folder = folder
     // The disk of a machine that runs a service is always a full `FileSystem`.
     this.disk = incarnation.env.disk as FileSystem
-    let project = projects.get(folder())
-    if (project === undefined) projects.set(folder(), (project = projectOf(folder())))
-    this.project = `${withSlashes(project)}/`
+    this.mounts = incarnation.mounts
     let notes = notesOf.get(this.disk)
     if (notes === undefined)
       notesOf.set(this.disk, (notes = { removed: new Set(), times: new Map(), modes: new Map() }))
@@ -94,9 +69,9 @@ export class Overlay {
   /** Returns the absolute, normalized path. */
   pathOf(given: PathLike): string {
     this.incarnation.requireAlive()
-    if (typeof given === 'string') return resolve(this.folder(), given)
-    if (given instanceof URL) return fileURLToPath(given)
-    if (given instanceof Uint8Array) return resolve(this.folder(), Buffer.from(given).toString())
+    if (typeof given === 'string') return this.mounts.resolve(this.folder(), given)
+    if (given instanceof URL) return this.pathOf(pathOfUrl(given))
+    if (given instanceof Uint8Array) return this.pathOf(Buffer.from(given).toString())
     throw Object.assign(new TypeError(`The "path" argument must be of type string. Received ${String(given)}`), {
       code: 'ERR_INVALID_ARG_TYPE',
     })
@@ -105,9 +80,9 @@ export class Overlay {
   kindOf(path: string): Kind | undefined {
     const own = this.disk.kindOf(onDisk(path))
     if (own !== undefined) return own
-    if (DIRECTORIES.has(path)) return 'directory'
-    const real = this.isVisible(path) ? statSync(path, { throwIfNoEntry: false }) : undefined
-    return real === undefined ? undefined : real.isDirectory() ? 'directory' : 'file'
+    if (DIRECTORIES.has(path) || this.mounts.namesIn(path).length > 0) return 'directory'
+    const real = this.onHost(path)
+    return real === undefined ? undefined : statSync(real).isDirectory() ? 'directory' : 'file'
   }
 
   /** Returns the kind of an existing path, and throws ENOENT for a missing path. */
@@ -131,7 +106,7 @@ export class Overlay {
   own(path: string): File {
     const known = this.find(path)
     if (known !== undefined) return known
-    const content = this.kindOf(path) === 'file' ? readForService(path) : undefined
+    const content = this.kindOf(path) === 'file' ? readForService(this.onHost(path)!) : undefined
     const file = this.disk.open(onDisk(path))
     if (content !== undefined && content.length > 0) file.append(content)
     // The real file existed before the trial, so its copy must survive a power failure.
@@ -143,19 +118,22 @@ export class Overlay {
   read(path: string): Uint8Array {
     const file = this.find(path)
     if (file !== undefined) return file.read(0, file.size)
-    const bytes = readForService(path)
-    noteFileRead(path)
+    const real = this.onHost(path)
+    if (real === undefined) throw fileError('ENOENT', 'open', path)
+    const bytes = readForService(real)
+    noteFileRead(real)
     return bytes
   }
 
   names(path: string): string[] {
     const own = this.disk.kindOf(onDisk(path)) === 'directory' ? this.disk.list(onDisk(path)) : []
-    const real = this.isVisible(path) && existsSync(path) ? readdirSync(path) : []
+    const folder = this.onHost(path)
+    const real = folder === undefined ? [] : readdirSync(folder)
     const usual = USUAL.filter(one => one !== '/' && dirname(one) === path).map(one =>
       one.slice(path.length).replace('/', ''),
     )
-    const visible = real.filter(name => this.isVisible(join(path, name)))
-    return [...new Set([...own, ...visible, ...usual])].sort()
+    const visible = real.filter(name => !this.notes.removed.has(join(path, name)))
+    return [...new Set([...own, ...visible, ...usual, ...this.mounts.namesIn(path)])].sort()
   }
 
   makeDirectory(path: string): void {
@@ -165,7 +143,7 @@ export class Overlay {
 
   remove(path: string): void {
     if (this.disk.kindOf(onDisk(path)) !== undefined) this.disk.remove(onDisk(path))
-    if (this.isVisible(path) && existsSync(path)) this.notes.removed.add(path)
+    if (this.onHost(path) !== undefined) this.notes.removed.add(path)
   }
 
   rename(from: string, to: string): void {
@@ -173,7 +151,7 @@ export class Overlay {
     this.disk.rename(onDisk(from), onDisk(to))
     const times = this.notes.times.get(from)
     if (times !== undefined) this.notes.times.set(to, times)
-    if (this.isVisible(from) && existsSync(from)) this.notes.removed.add(from)
+    if (this.onHost(from) !== undefined) this.notes.removed.add(from)
   }
 
   /** Copies a real file, or a folder with all its content, to the simulated disk. */
@@ -181,7 +159,7 @@ export class Overlay {
     if (this.kindOf(path) === 'file') return void this.own(path)
     this.disk.makeDirectory(onDisk(path))
     for (const name of this.names(path)) this.bring(join(path, name))
-    if (this.isVisible(path) && existsSync(path)) this.syncNow(path)
+    if (this.onHost(path) !== undefined) this.syncNow(path)
   }
 
   touch(path: string, changed = this.now): void {
@@ -189,7 +167,8 @@ export class Overlay {
   }
 
   realPath(path: string): string {
-    return this.isVisible(path) && existsSync(path) ? realpathSync(path) : path
+    const real = this.onHost(path)
+    return real === undefined ? path : this.mounts.seen(realpathSync(real))
   }
 
   /** Syncs the file and its directory entry, which takes virtual time. */
@@ -204,11 +183,10 @@ export class Overlay {
     this.disk.syncNow(onDisk(dirname(path)))
   }
 
-  private isVisible(path: string): boolean {
-    for (let at = path; dirname(at) !== at; at = dirname(at)) if (this.notes.removed.has(at)) return false
-    const asFolder = `${withSlashes(path)}/`
-    if (asFolder.startsWith(this.project) || isInPackages(path)) return true
-    return !HIDDEN.some(folder => asFolder.startsWith(folder))
+  /** Returns the file or folder of the lower layer, unless the service has removed it. */
+  private onHost(path: string): string | undefined {
+    for (let at = path; at !== '/'; at = dirname(at)) if (this.notes.removed.has(at)) return undefined
+    return this.mounts.existing(path)
   }
 }
 

@@ -3,8 +3,9 @@
  * fixed timestamp, because their true timestamps differ between machines.
  */
 import * as fs from 'node:fs'
-import { dirname } from 'node:path'
+import { dirname } from 'node:path/posix'
 import { mixString } from '../../../../../base/random.ts'
+import { FILE_CONSTANTS } from '../linux-constants.ts'
 import type { Kind } from './overlay.ts'
 
 /** Files that the service has not written get this timestamp. */
@@ -14,7 +15,7 @@ const BLOCK = 4_096
 const SECTOR = 512
 const NS_PER_MS = 1_000_000n
 
-const { S_IFDIR, S_IFIFO, S_IFREG } = fs.constants
+const { S_IFDIR, S_IFIFO, S_IFREG } = FILE_CONSTANTS
 const TYPES = { file: S_IFREG | 0o644, directory: S_IFDIR | 0o755, output: S_IFIFO | 0o600 }
 const NAMES = ['atime', 'mtime', 'ctime', 'birthtime'] as const
 

@@ -105,8 +105,8 @@ export function dnsOf(incarnation: Incarnation) {
     setLocalAddress(): void {}
   }
   Object.assign(Resolver.prototype, withCallbacks, common)
-  const { ADDRCONFIG, ALL, V4MAPPED } = realDns
-  const constants = { ADDRCONFIG, ALL, V4MAPPED }
+  // These are the values of Linux.
+  const constants = { ADDRCONFIG: 32, ALL: 16, V4MAPPED: 8 }
   return {
     ...constants,
     ...common,

@@ -1,11 +1,12 @@
 /** Makes Node's real `net.Server` and its subclasses listen on a port of the service's simulated machine. */
+import { errorMonitor } from 'node:events'
 import { Server as HttpServer } from 'node:http'
 import * as net from 'node:net'
 import type { Connection } from '../../../../../simulator/api/network.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import { callable } from '../../../../../simulator/api/node/callable.ts'
 import { refuse } from '../refuse.ts'
-import { errnoOf } from '../system-error.ts'
+import { statusOf, withLinuxErrno } from '../system-error.ts'
 import type { Timers } from '../../../../../simulator/api/node/timers.ts'
 import { ServiceSocket } from './socket.ts'
 import { TcpHandle } from './tcp-handle.ts'
@@ -51,7 +52,7 @@ class ListenHandle {
     let known = ports.get(incarnation)
     if (known === undefined) ports.set(incarnation, (known = { used: new Set(), next: FIRST_FREE_PORT }))
     const { used } = known
-    if (used.has(this.port)) return errnoOf('EADDRINUSE')
+    if (used.has(this.port)) return statusOf('EADDRINUSE')
     while (this.port === 0 || used.has(this.port)) this.port = known.next++
     const { port } = this
     used.add(port)
@@ -127,6 +128,7 @@ export function simulated<T extends AnyServer>(incarnation: Incarnation, timers:
         this instanceof HttpServer,
         (connection, at) => accept(this, connection, at),
       )
+      if (this.listenerCount(errorMonitor) === 0) (this as NodeJS.EventEmitter).on(errorMonitor, withLinuxErrno)
       prototype._listen2.call(this, address, port, ...rest)
     },
   }

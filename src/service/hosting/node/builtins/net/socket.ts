@@ -3,6 +3,7 @@ import * as net from 'node:net'
 import type { Incarnation } from '../../incarnation.ts'
 import { SimulatedSocket } from '../../thread.ts'
 import { refuse } from '../refuse.ts'
+import { withLinuxErrno } from '../system-error.ts'
 import type { Timeout, Timers } from '../../../../../simulator/api/node/timers.ts'
 import { lookupFor } from './dns.ts'
 import { TcpHandle } from './tcp-handle.ts'
@@ -105,6 +106,10 @@ export class ServiceSocket extends SimulatedSocket {
       ? Buffer.concat((data as readonly Piece[]).map(({ chunk, encoding: of }) => bytesOf(chunk, of)))
       : bytesOf(data as string | Uint8Array, encoding)
     handle.write(bytes, done)
+  }
+
+  override destroy(error?: Error, ...rest: readonly []): this {
+    return super.destroy(withLinuxErrno(error), ...rest)
   }
 
   override _destroy(error: Error | null, done: Done): void {

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net'
 import { msToUs } from '../../../../../base/time.ts'
 import type { CloseReason, Connection } from '../../../../../simulator/api/network.ts'
 import type { Incarnation } from '../../incarnation.ts'
-import { errnoOf, systemError } from '../system-error.ts'
+import { statusOf, systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
 import { link, LinkEnd } from './link.ts'
 import { ChunkPipe, openPipe, type Pipe, type PipeEnd } from './pipe.ts'
@@ -83,7 +83,7 @@ export class TcpHandle implements PipeEnd {
 
   connect(request: Request, address: string, port?: number): number {
     // A Unix socket has a path and no port. None exists in the simulation.
-    if (port === undefined) return errnoOf('ENOENT')
+    if (port === undefined) return statusOf('ENOENT')
     const { incarnation } = this
     this.connecting = request
     this.peer = { host: address, port }
@@ -132,7 +132,7 @@ export class TcpHandle implements PipeEnd {
 
   ended(reason: CloseReason): void {
     if (this.isClosed) return
-    if (this.connecting !== undefined) return this.complete(errnoOf(CODES[reason][0]))
+    if (this.connecting !== undefined) return this.complete(statusOf(CODES[reason][0]))
     if (reason === 'closed-by-peer' && this.link.isReset) return this.ended('reset')
     if (reason === 'closed-by-peer') {
       this.unblock(systemError('EPIPE', 'write'))
@@ -213,7 +213,7 @@ export class TcpHandle implements PipeEnd {
 
   getpeername(out: object): number {
     const { peer } = this
-    if (peer === undefined) return errnoOf('ENOTCONN')
+    if (peer === undefined) return statusOf('ENOTCONN')
     Object.assign(out, { address: addressOf(peer.host), family: 'IPv4', port: peer.port })
     return 0
   }

@@ -4,9 +4,9 @@
  * classes, so the glob packages are given patterns for the sources instead.
  */
 import { existsSync } from 'node:fs'
-import { isAbsolute, join, relative, resolve } from 'node:path'
-import { withSlashes } from '../../../../../base/files/native-path.ts'
+import { isAbsolute, join, relative, resolve } from 'node:path/posix'
 import { hasNames } from '../module-namespace.ts'
+import type { ModuleMounts } from '../module-paths.ts'
 import { buildFoldersOf } from './settings.ts'
 
 export const GLOB_PACKAGES: ReadonlySet<string> = new Set(['glob', 'fast-glob', 'tinyglobby'])
@@ -14,27 +14,35 @@ const SEARCHES = /^(?:default|glob|globSync|sync|async|stream|globStream|iterate
 /** Matches endings such as `.js`, `.{js,ts}` and `{.ts,.js}`. */
 const SCRIPT_ENDING = /(?:\.js|\.?\{(?:\.?\w+,)*\.?js(?:,\.?\w+)*\})$/
 
+interface Searcher {
+  /** The entry file on the host. */
+  readonly program: string
+  readonly cwd: () => string
+  readonly mounts: ModuleMounts
+}
+
 /** @param folder the base of a relative pattern */
-function sourcePattern(pattern: string, program: string, folder: string): string {
+function sourcePattern(pattern: string, { program, mounts }: Searcher, folder: string): string {
   if (!SCRIPT_ENDING.test(pattern) || pattern.startsWith('!')) return pattern
-  const { built, sources } = buildFoldersOf(program)
+  const onHost = buildFoldersOf(program)
+  const [built, sources] = [mounts.seen(onHost.built), onHost.sources.map(mounts.seen)]
   const path = resolve(folder, pattern)
   const below = relative(built, path)
   const candidates = below.startsWith('..') ? [] : sources.map(source => join(source, below))
-  const source = candidates.find(one => existsSync(one.replace(/[/\\][^/\\]*(?:[*?{[(].*)?$/, '')))
+  const source = candidates.find(one => existsSync(mounts.onHost(one.replace(/\/[^/]*(?:[*?{[(].*)?$/, '')) ?? ''))
   if (source !== undefined)
-    return withSlashes(isAbsolute(pattern) ? source : relative(folder, source)).replace(SCRIPT_ENDING, '.{js,ts}')
+    return (isAbsolute(pattern) ? source : relative(folder, source)).replace(SCRIPT_ENDING, '.{js,ts}')
   // A pattern built from `__dirname` already points into the sources, and needs only the other extension.
   const isBesideSources = isAbsolute(pattern) && !relative(sources.at(-1)!, path).startsWith('..')
   return isBesideSources && !pattern.includes('node_modules') ? pattern.replace(/\.js$/, '.{js,ts}') : pattern
 }
 
 /** Wraps the exports of a glob package, so that its search functions get the patterns for the sources. */
-export function searchingSources(exported: unknown, program: string, cwd: () => string): unknown {
+export function searchingSources(exported: unknown, searcher: Searcher): unknown {
   if (!hasNames(exported)) return exported
   const get = (name: string | symbol): unknown => {
     const value: unknown = Reflect.get(exported, name)
-    return SEARCHES.test(String(name)) ? searchingSources(value, program, cwd) : value
+    return SEARCHES.test(String(name)) ? searchingSources(value, searcher) : value
   }
   // The target is a dummy, because a proxy cannot replace frozen properties of the real exports.
   return new Proxy(typeof exported === 'function' ? () => {} : {}, {
@@ -47,8 +55,8 @@ export function searchingSources(exported: unknown, program: string, cwd: () => 
         : undefined,
     apply(_, self, [patterns, ...rest]: unknown[]) {
       const given = (rest[0] as { readonly cwd?: unknown } | undefined)?.cwd
-      const folder = resolve(cwd(), typeof given === 'string' ? given : '')
-      const map = (one: unknown): unknown => (typeof one === 'string' ? sourcePattern(one, program, folder) : one)
+      const folder = resolve(searcher.cwd(), typeof given === 'string' ? given : '')
+      const map = (one: unknown): unknown => (typeof one === 'string' ? sourcePattern(one, searcher, folder) : one)
       const mapped = Array.isArray(patterns) ? patterns.map(map) : map(patterns)
       return Reflect.apply(exported as unknown as Function, self, [mapped, ...rest]) as unknown
     },

@@ -6,6 +6,7 @@ import { createRequire, type SourceMapPayload } from 'node:module'
 import type * as Oxc from 'oxc-transform'
 import { META } from '../module-convert.ts'
 import { lineAt, throwFirst } from '../module-syntax.ts'
+import { oxcPackages } from '../oxc-packages.ts'
 import type { Declarations } from './declarations.ts'
 import type { Settings } from './settings.ts'
 import { prepare } from './whole-program.ts'
@@ -18,10 +19,8 @@ export interface Transformed {
 /** Compiled code imports its helpers from here. They are installed with Kafka Trial, not with the service. */
 export const HELPERS = '@oxc-project/runtime/helpers/'
 
-const require = createRequire(import.meta.url)
-
 function byOxc(file: string, source: string, options: Oxc.TransformOptions): Transformed & Oxc.TransformResult {
-  const { transformSync } = require('oxc-transform') as typeof Oxc
+  const { transformSync } = oxcPackages()['oxc-transform']
   const result = transformSync(file, source, { target: 'es2024', sourcemap: true, ...options })
   throwFirst(result.errors, file, source)
   return result as Transformed & Oxc.TransformResult
