@@ -39,13 +39,26 @@ export function runnerArguments({ runner, file, pattern, config, nodeFlags = [],
 export const runnerVariables = ({ runner, nodeFlags = [] }: TestCase): Record<string, string> =>
   runner === 'jest' && nodeFlags.length > 0 ? { NODE_OPTIONS: nodeFlags.join(' ') } : {}
 
+/**
+ * Writes a pattern without the characters that cmd or PowerShell would act on. Quotes cannot protect them, since the
+ * whole command is in quotes already.
+ */
+const withoutShellSyntax = (pattern: string): string =>
+  pattern.replace(/\\(\W)|[^\w\\.+$-]/g, (all, escaped: string = all) =>
+    escaped === ' ' ? '\\s' : `\\u${escaped.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+
 /** @param name a seed, a token or a path */
-export function testCommand(test: TestCase, name: string): string {
+export function testCommand(test: TestCase, name: string, platform = process.platform): string {
   const program = test.runner === 'node' ? ['node'] : ['npx', test.runner]
-  const command = [...program, ...runnerArguments(test).map(quote)].join(' ')
   const variables = Object.entries({ [REPLAY_VARIABLE]: name, ...runnerVariables(test) })
-  if (process.platform !== 'win32')
-    return [...variables.map(([variable, value]) => `${variable}=${quote(value)}`), command].join(' ')
+  if (platform !== 'win32') {
+    const assignments = variables.map(([variable, value]) => `${variable}=${quote(value)}`)
+    return [...assignments, ...program, ...runnerArguments(test).map(quote)].join(' ')
+  }
+  const pattern = test.pattern === undefined ? undefined : withoutShellSyntax(test.pattern)
+  const words = runnerArguments(pattern === undefined ? test : { ...test, pattern })
+  const command = [...program, ...words.map(word => (pattern && word.endsWith(pattern) ? word : quote(word)))].join(' ')
   // In a shell of its own, so that the variable does not outlast the command.
   return `cmd /c "${variables.map(([variable, value]) => `set ${variable}=${value}&& `).join('')}${command}"`
 }

@@ -31,6 +31,17 @@ it.skipIf(process.platform === 'win32').each([
   ],
 ] as const)('the command for %j', (test, command) => expect(testCommand(test, 't5')).toBe(`TRIAL_REPLAY=t5 ${command}`))
 
+it('the command for Windows has no character of the name at which its shell would end it', () => {
+  const command = testCommand(
+    { runner: 'vitest', file: 'a.ts', pattern: 'a.+lost & "gone" \\(100%\\)$' },
+    't5',
+    'win32',
+  )
+  const [, pattern = ''] = /^cmd \/c "set TRIAL_REPLAY=t5&& npx vitest run a\.ts -t ([\w\\.+]+\$)"$/.exec(command) ?? []
+  const names = ['a > lost & "gone" (100%)', 'a > lost & "gone" (100%) twice']
+  expect(names.map(name => new RegExp(pattern).test(name))).toEqual([true, false])
+})
+
 it('only flags that load files are repeated', () => {
   const flags = ['--import=./a.js', '--import=data:text/javascript,0', '--eval=0', '--inspect', '--require=/a.js']
   expect(flags.filter(isLoadingFlag)).toEqual(['--import=./a.js'])
