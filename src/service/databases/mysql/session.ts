@@ -22,7 +22,7 @@ import {
 } from './packets.ts'
 import { Response } from './response.ts'
 import { type Request, SessionStatements } from './session-statements.ts'
-import { repeatableSql, statementsOf, withValues } from './sql.ts'
+import { denialOf, repeatableSql, statementsOf, withValues } from './sql.ts'
 import { Prepared, withJsonType, withName } from './values.ts'
 
 /** What the sessions share from a start of the simulated server until it crashes. */
@@ -35,6 +35,9 @@ export interface MysqlProcess {
   readonly sessions: Set<SessionStatements>
   draw(): number
 }
+
+/** MySQL's error for a statement that needs a further privilege. */
+const ACCESS_DENIED = 1227
 
 type Rename = (column: string) => string
 
@@ -124,6 +127,14 @@ export class MysqlSession implements StoreSession {
     return repeatableSql(sql, { connectionId: this.client.id, isMariadb: mysqld.isMariadb, refuse })
   }
 
+  private denied(sql: string): Response | undefined {
+    const denial = denialOf(sql)
+    if (denial === undefined) return undefined
+    const response = Response.of(errorPayload(ACCESS_DENIED, '42000', denial))
+    this.client.ran(() => ({ sql: asText(sql), result: response.describe(sql) }))
+    return response
+  }
+
   /** Splits a query into its statements, so that each can wait or fail separately. */
   private query(text: string): void {
     const several = this.takesSeveral ? statementsOf(text) : []
@@ -131,6 +142,8 @@ export class MysqlSession implements StoreSession {
     const responses: Response[] = []
     const next = (): void => {
       const written = parts[responses.length]!
+      const denial = this.denied(written)
+      if (denial !== undefined) return this.respond([...responses, denial])
       const { sql, rename } = this.rewrite(written)
       const request: Request = { text: asText(written), payload: command(COMMAND.query, sql, 'latin1') }
       this.statements!.run(request, response => {
@@ -144,6 +157,8 @@ export class MysqlSession implements StoreSession {
   }
 
   private prepare(written: string): void {
+    const denial = this.denied(written)
+    if (denial !== undefined) return this.respond([denial])
     const { sql, rename } = this.rewrite(written)
     const request = { text: asText(written), payload: command(COMMAND.prepare, sql, 'latin1') }
     this.statements!.run(request, response => {

@@ -82,12 +82,28 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
   [/\b(?:uuid_short|uuid_v[47]|sys_guid|random_bytes)(?=\s*\()/i, 'use UUID() or RAND(), which repeat'],
   [/^\s*(?:load\s+(?:data|xml)|xa|kill|shutdown|restart|install|create\s+event)\b/i, OF_SERVER],
   [/\binto\s+(?:out|dump)file\b|\bload_file(?=\s*\()/i, OF_SERVER],
-  [/^\s*show\s+(?:full\s+|global\s+|session\s+)?(?:processlist|status|engine|master|binary|binlog)\b/i, OF_SERVER],
-  [/\b(?:processlist|innodb_trx|is_used_lock)\b/i, OF_SERVER],
-  // The variable `@@performance_schema` stays allowed, because Connector/J reads it when it connects.
-  [/(?<!@@|\bas\s+)\bperformance_schema\b/i, OF_SERVER],
   [/(?<=\b(?:update|mode)\s+)wait(?=\s+\d)/i, 'set innodb_lock_wait_timeout, which counts virtual time'],
 ]
+
+/** These read the state of the real server, which differs between runs. */
+const SERVER_STATE = [
+  /^\s*show\s+(?:full\s+|global\s+|session\s+)?(?:processlist|status|engine|master|binary|binlog)\b/i,
+  /\b(?:processlist|innodb_trx|is_used_lock)\b/i,
+  // The variable `@@performance_schema` stays allowed, because Connector/J reads it when it connects.
+  /(?<!@@|\bas\s+)\bperformance_schema\b/i,
+]
+
+/**
+ * Returns why a service may not run a statement that reads the server's state. Libraries send such statements to learn
+ * about their server, and go on after an error, since many accounts lack the privilege.
+ */
+export function denialOf(sql: string): string | undefined {
+  const what = serverStateIn(codeOf(sql))
+  return what && `Access denied; a trial does not show ${what}, which differs between runs`
+}
+
+const serverStateIn = (code: string): string | undefined =>
+  SERVER_STATE.flatMap(pattern => pattern.exec(code)?.[0].trim().toUpperCase() ?? [])[0]
 
 /** This replaces UUID(). It is deterministic, because RAND() is seeded for each statement. */
 const UUID =
@@ -121,6 +137,9 @@ export function repeatableSql(sql: string, { connectionId, isMariadb, refuse }: 
     const what = pattern.exec(code)?.[0]
     if (what !== undefined) refuse(what.trim().toUpperCase(), hint)
   }
+  // Seeds and checks cannot go on after an error.
+  const state = serverStateIn(code)
+  if (state !== undefined) refuse(state, OF_SERVER)
   const pairs: (readonly [made: string, written: string])[] = []
   let text = ''
   let from = 0

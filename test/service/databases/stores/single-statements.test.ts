@@ -77,6 +77,13 @@ describe('a single statement in MySQL', LONG, () => {
     expect(notes).toEqual([2, 4])
   })
 
+  it("gets an ordinary error for the server's state, after which a library such as Flyway goes on", async () => {
+    const probes = ['select * from performance_schema.global_variables', 'show status', 'show processlist']
+    const { notes, responses } = await runSessions([...probes, 'insert into notes (value) values (7)'])
+    const denied = mysql.errorPayload(1227, '42000', 'Access denied').toString('hex')
+    expect([responses.split(denied).length - 1, notes]).toEqual([probes.length, [7]])
+  })
+
   it('leaves its session as a real server does', async () => {
     const { notes, responses } = await runSessions([
       'lock tables outbox write',
