@@ -43,7 +43,7 @@ const TOOLS = [
 ]
 const LINTERS = ['publint@0.3.25', '@arethetypeswrong/cli@0.18.5']
 const { devDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-const EXAMPLE_PACKAGES = ['kafkajs', 'pg', '@electric-sql/pglite'].map(name => `${name}@${devDependencies[name]}`)
+const EXAMPLE_PACKAGES = ['kafkajs', 'pg', 'kafka-trial-pglite'].map(name => `${name}@${devDependencies[name]}`)
 /** `moduleResolution` -> `module` */
 const MODULES = { nodenext: 'nodenext', node16: 'node16', bundler: 'esnext', node10: 'esnext' }
 const LONGEST_COMMAND_MS = 600_000

@@ -38,7 +38,7 @@ export interface ServiceResult {
   readonly processorSeconds: number
 }
 
-const PACKAGES = ['@electric-sql', 'ioredis', 'kafkajs', 'pg']
+const PACKAGES = ['kafka-trial-pglite', 'ioredis', 'kafkajs', 'pg']
 
 /** A copy lets the config import the measured build. */
 export function install(service: FaultyService, { build, folder }: Pick<ServiceSearch, 'build' | 'folder'>): void {

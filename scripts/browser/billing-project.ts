@@ -29,7 +29,7 @@ export function makeBillingProject(folder: string): string {
   // With this link, commands are printed as `npx trial`, without a path of the machine.
   symlinkSync(join(ROOT, 'bin/trial.js'), join(folder, 'node_modules/.bin/trial'))
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'))
-  for (const name of ['kafkajs', 'pg', '@electric-sql'])
+  for (const name of ['kafkajs', 'pg', 'kafka-trial-pglite'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
   writeFileSync(config, CONFIG)
   return config

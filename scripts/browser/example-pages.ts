@@ -77,7 +77,7 @@ function copyExample(name: string, folder: string): void {
 }
 
 function linkPackages(folder: string): void {
-  for (const name of ['kafka-trial', 'kafkajs', 'pg', '@electric-sql', 'fast-check']) {
+  for (const name of ['kafka-trial', 'kafkajs', 'pg', 'kafka-trial-pglite', 'fast-check']) {
     const link = join(folder, 'node_modules', name)
     mkdirSync(dirname(link), { recursive: true })
     if (!existsSync(link)) symlinkSync(name === 'kafka-trial' ? ROOT : join(ROOT, 'node_modules', name), link)

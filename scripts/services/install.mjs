@@ -31,7 +31,7 @@ export async function install({ name, folder, overlays = [], fix, twin, definiti
   await execute('npm', ['ci', ...flags], { cwd: path })
   if (definition.postgres !== undefined) {
     const { devDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-    const pglite = '@electric-sql/pglite'
+    const pglite = 'kafka-trial-pglite'
     await execute('npm', ['install', ...flags, '--no-save', `${pglite}@${devDependencies[pglite]}`], { cwd: path })
   }
   symlinkSync(ROOT, join(path, 'node_modules/kafka-trial'), 'dir')

@@ -68,7 +68,7 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   const lacking = missingDependencyOf(service, observed)
   if (lacking !== undefined) return lacking
   const { refusal } = observed
-  const wanted = /@electric-sql\/pglite|(?<= needs the program )\S+/.exec(refusal?.message ?? '')?.[0]
+  const wanted = /(?<= needs its own copy of )PGlite|(?<= needs the program )\S+/.exec(refusal?.message ?? '')?.[0]
   if (wanted !== undefined)
     return { kind: 'not-installed', name: wanted, text: `${refusal!.message}: ${refusal!.hint}, ${AGAIN}` }
   if (refusal?.message.endsWith('which a trial cannot repeat') === true)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { PACKAGE } from '../../src/base/package-folder.ts'
+import { PGLITE } from '../../src/service/databases/postgres/pglite/pglite-package.ts'
 import { openProject } from '../../src/init/project/project.ts'
 import { workflowOf, type WorkflowRequest } from '../../src/init/workflow/workflow.ts'
 import type { WorkflowStep } from '../../src/init/workflow/workflow-step.ts'
@@ -35,7 +36,15 @@ const managedBy = (packageManager: string): Files => ({ 'package.json': JSON.str
 
 it('is the example of the manual for npm', () => {
   const example = readFileSync(join(PACKAGE, 'examples/kafka-trial.yml'), 'utf8')
-  expect(workflowIn({ 'package-lock.json': '{}' }, { pglite: '@electric-sql/pglite@0.6.3' }).text).toBe(example)
+  expect(workflowIn({ 'package-lock.json': '{}' }, { pglite: PGLITE }).text).toBe(example)
+})
+
+it.each<[Files, object]>([
+  [{ '.nvmrc': '24', 'package.json': '{ "engines": { "node": ">=20" } }' }, { 'node-version-file': '.nvmrc' }],
+  [{ 'package.json': '{ "engines": { "node": "^24" } }' }, { 'node-version-file': 'package.json' }],
+  [{ 'package.json': '{ "engines": { "npm": "^10" } }' }, { 'node-version': 22 }],
+])('takes the version of Node from %j', (files, version) => {
+  expect(workflowIn(files).steps[1]!.with).toEqual({ ...version, 'package-manager-cache': false })
 })
 
 it.each<[string, Files, readonly string[]]>([

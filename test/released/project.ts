@@ -12,7 +12,7 @@ export function releasedProject(release: Release): string {
   cpSync(fileURLToPath(new URL(`${release}/project`, import.meta.url)), folder, { recursive: true })
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'), 'junction')
-  for (const name of ['kafkajs', 'pg', 'fast-check', '@electric-sql'])
+  for (const name of ['kafkajs', 'pg', 'fast-check', 'kafka-trial-pglite'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'junction')
   return folder
 }

@@ -1,9 +1,8 @@
 /** `trial init --workflow`: the workflow for the services of the config file, and its place in the repository. */
-import { readFileSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
-import { PACKAGE } from '../../base/package-folder.ts'
 import { openProject } from '../../init/project/project.ts'
 import { workflowOf } from '../../init/workflow/workflow.ts'
+import { PGLITE } from '../../service/databases/postgres/pglite/pglite-package.ts'
 import { STORES, storesOf } from '../../service/definition/stores.ts'
 import { listFiles, repositoryOf } from '../../service/hosting/project-files.ts'
 import { commandOf } from '../../service/hosting/workload/command-workload.ts'
@@ -14,12 +13,6 @@ import { hasCommand, isService } from '../../config/workload-kind.ts'
 export const WORKFLOW = join('.github', 'workflows', 'kafka-trial.yml')
 
 const way = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
-
-/** The version with which this package was tested. */
-function tested(name: string): string {
-  const manifest = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8'))
-  return `${name}@${manifest.devDependencies[name]}`
-}
 
 /** @param isNamed true if `trial run` finds the config file only with `--config` */
 export async function initWorkflow(file: string, isNamed: boolean) {
@@ -42,7 +35,6 @@ export async function initWorkflow(file: string, isNamed: boolean) {
       ? []
       : way(root, folder)
   })
-  const pglite = tested('@electric-sql/pglite')
   const usesPglite = [
     ...services.map(({ definition }) => definition.postgres),
     ...all.map(one => (one.serviceDefinition as ServiceDefinition).postgres),
@@ -55,8 +47,8 @@ export async function initWorkflow(file: string, isNamed: boolean) {
       commands,
       built,
       hasPackage: hasOwnPackage(file),
-      packages: services.some(({ definition }) => definition.postgres) ? [pglite] : [],
-      pglite: usesPglite ? pglite : undefined,
+      packages: services.some(({ definition }) => definition.postgres) ? [PGLITE] : [],
+      pglite: usesPglite ? PGLITE : undefined,
     },
   )
   for (const store of new Set(services.flatMap(({ definition }) => storesOf(definition))))

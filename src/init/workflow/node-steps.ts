@@ -25,10 +25,20 @@ export interface NodeSetup {
   readonly trial: string
 }
 
-const setupNode = (inputs: WorkflowStep['with'] = {}): WorkflowStep => ({
+const setupNode = (inputs: WorkflowStep['with'], file?: string): WorkflowStep => ({
   uses: 'actions/setup-node@v5',
-  with: { 'node-version': 22, ...inputs },
+  with: { ...(file === undefined ? { 'node-version': 22 } : { 'node-version-file': file }), ...inputs },
 })
+
+/** Finds the nearest file that names the project's version of Node. setup-node reads `engines` from package.json. */
+function versionFileOf(checkout: Checkout, folders: readonly string[]): string | undefined {
+  const named = (name: string): string[] => folders.map(at => posix.join(at, name))
+  const hasEngine = (path: string): boolean => 'node' in Object(readJson(checkout.project, path)?.['engines'])
+  return (
+    [...named('.nvmrc'), ...named('.node-version')].find(path => exists(checkout, path)) ??
+    named('package.json').find(hasEngine)
+  )
+}
 
 /**
  * By default, setup-node asks the package manager in package.json for its cache, and fails if that is not installed.
@@ -43,6 +53,7 @@ export const globalSetup = (packages: readonly string[]): NodeSetup => ({
 /** @param here the folder of the package, which may be a part of a workspace */
 export function projectSetup(checkout: Checkout, here: string): NodeSetup {
   const folders = upFrom(here)
+  const node = (inputs: WorkflowStep['with']): WorkflowStep => setupNode(inputs, versionFileOf(checkout, folders))
   const declared = folders
     .map(at => readJson(checkout.project, posix.join(at, 'package.json'))?.['packageManager'])
     .find(value => typeof value === 'string')
@@ -56,18 +67,14 @@ export function projectSetup(checkout: Checkout, here: string): NodeSetup {
   if (manager === 'pnpm') {
     const tool = { run: `npm install --global pnpm@${/^\d[\w.-]*/.exec(version ?? '')?.[0] ?? 10}` }
     return {
-      steps: [tool, setupNode(cache), install('pnpm install --frozen-lockfile', 'pnpm install')],
+      steps: [tool, node(cache), install('pnpm install --frozen-lockfile', 'pnpm install')],
       trial: 'pnpm exec trial',
     }
   }
-  if (manager !== 'yarn') return { steps: [setupNode(cache), install('npm ci', 'npm install')], trial: 'npx trial' }
+  if (manager !== 'yarn') return { steps: [node(cache), install('npm ci', 'npm install')], trial: 'npx trial' }
   const isClassic = version?.startsWith('1.') ?? !exists(checkout, folder, '.yarnrc.yml')
   const steps = isClassic
-    ? [setupNode(cache), install('yarn install --frozen-lockfile', 'yarn install')]
-    : [
-        setupNode(NO_CACHE),
-        { run: 'corepack enable' },
-        install('yarn install --immutable', 'yarn install --no-immutable'),
-      ]
+    ? [node(cache), install('yarn install --frozen-lockfile', 'yarn install')]
+    : [node(NO_CACHE), { run: 'corepack enable' }, install('yarn install --immutable', 'yarn install --no-immutable')]
   return { steps, trial: 'yarn trial' }
 }

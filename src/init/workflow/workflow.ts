@@ -103,7 +103,8 @@ function textOf(steps: readonly WorkflowStep[]): string {
   })
   const variables = document.getIn(['jobs', 'trial', 'steps', steps.findIndex(({ env }) => env !== undefined), 'env'])
   Object.assign(variables as object, {
-    commentBefore: ' Pull requests and pushes run the same trials each time. Each night takes a new seed.',
+    commentBefore:
+      ' Pull requests and pushes keep their seed, and --time decides how many trials run. Each night takes a new seed.',
   })
   return document.toString({ lineWidth: 0, nullStr: '', singleQuote: true })
 }

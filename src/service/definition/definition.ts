@@ -314,7 +314,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
    * @default [20, 60], and [60, 120] for the calls of an `api`
    */
   readonly records?: readonly [number, number]
-  /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`, or a `server`. */
+  /** A PostgreSQL database at host `postgres`; needs PGlite, or a `server`. */
   readonly postgres?: PostgresDefinition | true
   /** Redis at host `redis`; needs the program `redis-server` or `valkey-server`. */
   readonly redis?: RedisDefinition | true

@@ -88,7 +88,7 @@ export function writeProject(service: Service, folder: string): void {
   }
   mkdirSync(join(folder, 'node_modules'))
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
-  for (const name of [...Object.keys(dependencies), '@electric-sql'])
+  for (const name of [...Object.keys(dependencies), 'kafka-trial-pglite'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'dir')
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'), 'dir')
 }

@@ -14,7 +14,7 @@ import { build, EXAMPLES } from '../languages/examples.ts'
 const TIMEOUT_MS = 900_000
 const SUITE_TESTS = 7
 const TOOLS = ['jest@30', 'ts-jest@29', 'typescript@5']
-const SHARED = ['vitest', 'kafkajs', 'fast-check', '@types/node', '@electric-sql/pglite']
+const SHARED = ['vitest', 'kafkajs', 'fast-check', '@types/node', 'kafka-trial-pglite']
 
 /** The runners must work without flags, and these variables describe the process that has started this check. */
 const INHERITED = /^(?:NODE_OPTIONS|VITEST.*|TRIAL_SEED|npm_config_local_prefix)$/

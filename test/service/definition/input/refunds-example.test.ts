@@ -21,7 +21,7 @@ function copyExample(): string {
   cpSync(join(ROOT, 'examples/refunds'), folder, { recursive: true })
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'))
-  for (const name of ['kafkajs', 'pg', 'fast-check', 'vitest', '@electric-sql'])
+  for (const name of ['kafkajs', 'pg', 'fast-check', 'vitest', 'kafka-trial-pglite'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
   writeFileSync(join(folder, 'vitest.config.mjs'), CONFIG)
   return folder

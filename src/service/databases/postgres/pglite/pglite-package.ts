@@ -1,6 +1,7 @@
 /**
  * Finds and loads PGlite, which is PostgreSQL compiled to WebAssembly. The package is optional. This folder depends on
- * its internals, so only the tested version is accepted.
+ * its internals, so only the tested version is accepted. It is installed under a name of its own, which leaves a
+ * project free to use and update any other version.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -11,8 +12,10 @@ import { TrialError } from '../../../../base/trial-error.ts'
 import type { EngineModule } from './engine-module.ts'
 import type { Program } from './web-assembly.ts'
 
-const NAME = '@electric-sql/pglite'
+const NAME = 'kafka-trial-pglite'
 const TRIED = '0.6.3'
+/** The argument of `npm install`. */
+export const PGLITE = `${NAME}@npm:@electric-sql/pglite@${TRIED}`
 
 /** The options of `PGlite.create` that are used here. */
 interface PgliteOptions {
@@ -50,11 +53,11 @@ export async function loadPglite(project: string): Promise<PglitePackage> {
     const folder = folderSeenFrom(join(from, 'package.json'))
     return folder === undefined ? [] : [{ folder, version: versionIn(folder) }]
   })
-  const hint = `run: npm install --save-dev ${NAME}@${TRIED}`
-  if (found.length === 0) throw new TrialError('config', `'postgres' needs the package ${NAME}`, hint)
+  const hint = `run: npm install --save-dev --save-exact ${PGLITE}`
+  if (found.length === 0) throw new TrialError('config', "'postgres' needs its own copy of PGlite", hint)
   const fitting = found.find(({ version }) => version === TRIED)
   if (fitting === undefined)
-    throw new TrialError('config', `'postgres' needs ${NAME} ${TRIED}, not ${found[0]!.version}`, hint)
+    throw new TrialError('config', `'postgres' needs its own copy of PGlite ${TRIED}, not ${found[0]!.version}`, hint)
   const loaded = (await import(pathToFileURL(join(fitting.folder, 'index.js')).href)) as Pick<PglitePackage, 'PGlite'>
   return { ...fitting, PGlite: loaded.PGlite }
 }
