@@ -149,7 +149,10 @@ export function giveStackSettings(running: () => StackOwner | undefined): void {
     [OWN_SETTINGS.get('prepareStackTrace')!]: {
       configurable: true,
       get: () => running()?.formatStack,
-      set: (formatStack: unknown) => void Object.assign(running() ?? {}, { formatStack }),
+      set(formatStack: StackFormatter | undefined) {
+        const owner = running()
+        if (owner !== undefined) owner.formatStack = formatStack
+      },
     },
   })
 }

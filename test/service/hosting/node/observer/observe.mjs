@@ -43,7 +43,7 @@ class Order {
   }
 
   static async later() {
-    await null
+    await Promise.resolve()
     return new Order().stack
   }
 }

@@ -25,7 +25,8 @@ interface Searcher {
 function sourcePattern(pattern: string, { program, mounts }: Searcher, folder: string): string {
   if (!SCRIPT_ENDING.test(pattern) || pattern.startsWith('!')) return pattern
   const onHost = buildFoldersOf(program)
-  const [built, sources] = [mounts.seen(onHost.built), onHost.sources.map(mounts.seen)]
+  const built = mounts.seen(onHost.built)
+  const sources = onHost.sources.map(mounts.seen)
   const path = resolve(folder, pattern)
   const below = relative(built, path)
   const candidates = below.startsWith('..') ? [] : sources.map(source => join(source, below))
