@@ -5,11 +5,13 @@ export interface Switches {
   readonly failOnClusterBug?: boolean
   /** Isolates a service even if its definition has `isolate: false`. */
   readonly isolate?: boolean
-  /** Starts a service or its `setup` where it cannot be isolated, although it could reach real servers. */
+  /** Starts real processes on a system without namespaces, unless they could reach a server that is known. */
+  readonly allowUnisolated?: boolean
+  /** Starts them, and `setup`, although they could reach real servers. This implies `allowUnisolated`. */
   readonly allowRealServers?: boolean
 }
 
-const NAMES: readonly (keyof Switches)[] = ['failOnClusterBug', 'isolate', 'allowRealServers']
+const NAMES: readonly (keyof Switches)[] = ['failOnClusterBug', 'isolate', 'allowUnisolated', 'allowRealServers']
 
 /** The result has no other fields, so it can be sent to a thread. */
 export const switchesFrom = (isOn: (name: keyof Switches) => boolean): Switches =>

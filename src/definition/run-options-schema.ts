@@ -55,6 +55,7 @@ export const RUN_OPTIONS = {
   maxFailures: limit(1_000_000),
   rounds: NUMBER,
   isolate: SWITCH,
+  allowUnisolated: SWITCH,
   allowRealServers: SWITCH,
   faults: setting(names, value => [value].flat().join(',') || 'none'),
   scenario: z.union([z.string(), z.array(z.unknown())], 'a list of steps'),

@@ -10,5 +10,8 @@ export const SHELL_ENV = Object.fromEntries(Object.entries(process.env).filter((
 // With this variable Node parses all root certificates when it starts, which takes longer than the rest of its start.
 delete process.env['NODE_EXTRA_CA_CERTS']
 
+// The short tests must pass without namespaces, and their programs write only to temporary folders.
+process.env['TRIAL_ALLOW_UNISOLATED'] = '1'
+
 // A test that gates a commit must not fail by chance. `TEST_SEED` gives the property tests other cases.
 fc.configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? 1) })

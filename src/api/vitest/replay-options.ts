@@ -35,7 +35,12 @@ export interface ReplayOptions {
    */
   readonly isolate?: boolean
   /**
-   * For a service with a `command`, as in `RunTrialsOptions`.
+   * For real processes, as in `RunTrialsOptions`.
+   * @default false
+   */
+  readonly allowUnisolated?: boolean
+  /**
+   * For real processes, as in `RunTrialsOptions`.
    * @default false
    */
   readonly allowRealServers?: boolean

@@ -108,6 +108,11 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly isolate?: boolean
   /**
+   * Start a `command` on a system without namespaces, where it can change your files, as `--allow-unisolated` does.
+   * @default the variable `TRIAL_ALLOW_UNISOLATED`, or else false
+   */
+  readonly allowUnisolated?: boolean
+  /**
    * Start a `command` or `setup` even if it could reach real servers, as `--allow-real-servers` does.
    * @default false
    */

@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdtempSync } from 'node:fs'
+import { closeSync, existsSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import type { Writable } from 'node:stream'
@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { masked } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { fullFolderError } from './full-folder.ts'
-import { spawnKeeper } from './keeper.ts'
+import { holdFolder, removeLeftFolders, spawnKeeper } from './keeper.ts'
 import { isProgram } from './on-path.ts'
 import { readLines } from './output-lines.ts'
 import { livingGroups, signalGroup } from './process-table.ts'
@@ -55,6 +55,8 @@ export class Processes {
   readonly folder = join(resolve(tmpdir()), FOLDER_PREFIX + randomBytes(6).toString('hex'))
   private readonly keeper = spawnKeeper(this.folder)
   private readonly running = new Set<ProcessGroup>()
+  /** The commands inherit these descriptors, so that the folder stays if they outlive the harness and its watchdog. */
+  private held: readonly number[] = []
   private readonly keeperEnded = new Promise(ended => this.keeper.on('close', ended).on('error', ended))
 
   /** @throws TrialError('usage') on Windows, TrialError('output') if the folder cannot be created */
@@ -65,6 +67,7 @@ export class Processes {
         'a trial cannot have real processes on Windows, which has no process groups, SIGSTOP or SIGTERM',
         'run the trial in WSL or in a Linux container',
       )
+    await removeLeftFolders(resolve(tmpdir()))
     const full = fullFolderError(tmpdir())
     if (full !== undefined) throw full
     const processes = new Processes()
@@ -72,14 +75,16 @@ export class Processes {
     keeper.stdin.on('error', () => {})
     keeper.stderr.resume()
     const isReady = new Promise(ready => keeper.stdout.on('data', () => ready(true)))
-    if ((await Promise.race([isReady, keeperEnded])) === true) return processes
-    throw new TrialError('output', `the folder ${folder} could not be created`, 'set TMPDIR to a writable folder')
+    if ((await Promise.race([isReady, keeperEnded])) !== true)
+      throw new TrialError('output', `the folder ${folder} could not be created`, 'set TMPDIR to a writable folder')
+    processes.held = holdFolder(folder)
+    return processes
   }
 
   private constructor() {}
 
   start(options: CommandOptions): ProcessGroup {
-    const started = new ProcessGroup(options, () => this.tellKeeper())
+    const started = new ProcessGroup(options, this.held, () => this.tellKeeper())
     this.running.add(started)
     this.tellKeeper()
     void started.ended.then(() => this.running.delete(started))
@@ -98,6 +103,8 @@ export class Processes {
     const full = fullFolderError(tmpdir())
     for (const one of this.running) one.signal('SIGKILL')
     await Promise.all([...this.running].map(({ ended }) => ended))
+    this.held.forEach(descriptor => closeSync(descriptor))
+    this.held = []
     this.keeper.stdin.end()
     await this.keeperEnded
     if (full !== undefined) throw full
@@ -128,10 +135,10 @@ export class ProcessGroup {
   private isTerminating = false
   private timer: NodeJS.Timeout | undefined = undefined
 
-  constructor(options: CommandOptions, onGroups: () => void) {
+  constructor(options: CommandOptions, inherited: readonly number[], onGroups: () => void) {
     this.onGroups = onGroups
     this.isSingle = options.isSingle === true
-    this.ended = this.run(options).catch((error: NodeJS.ErrnoException) => ({
+    this.ended = this.run(options, inherited).catch((error: NodeJS.ErrnoException) => ({
       reason: 'not started',
       error: notStarted(options, error),
     }))
@@ -153,7 +160,7 @@ export class ProcessGroup {
     this.input?.write(text)
   }
 
-  private async run(options: CommandOptions): Promise<ProcessExit> {
+  private async run(options: CommandOptions, inherited: readonly number[]): Promise<ProcessExit> {
     const { command, wrapper = [], root = '', cwd, env, onLine = () => {}, hasInput = false } = options
     if (wrapper.length > 0) checkProgram(options)
     const [program = '', ...args] = [...wrapper, ...command]
@@ -161,7 +168,7 @@ export class ProcessGroup {
       cwd: root + cwd,
       env,
       detached: true,
-      stdio: [hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+      stdio: [hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe', ...inherited],
     })
     const outputs = [child.stdout!, child.stderr!]
     this.input = child.stdin?.on('error', () => {}) ?? null

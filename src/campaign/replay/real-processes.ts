@@ -80,7 +80,7 @@ export async function replayLibrary(
         : "give replayToken the option client: { producer: 'COMMAND', consumer: 'COMMAND' }",
     )
   const tested = await testLibrary(
-    { ...libraryRequestOf(token, { ...programs, out }), ...prepareRun(settings) },
+    { ...libraryRequestOf(token, { ...programs, out, switches }), ...prepareRun(settings) },
     output,
   )
   const { clusterBug } = tested

@@ -27,7 +27,7 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
       configFile === undefined &&
       request.jobs > 1 && { flags: ['--jobs'], why: 'needs a config file from which other threads load the service' },
     !workloads.some(workload => supports(workload, 'real-processes')) && {
-      flags: ['--isolate', ...(workloads.some(one => asService(one)?.setup) ? [] : ['--allow-real-servers'])],
+      flags: ['--isolate', ...consentFlagsWithoutSetup(workloads)],
       why: 'is for a service with a `command`',
     },
     ...withoutIsolation(workloads, request.switches.isolate),
@@ -90,13 +90,13 @@ export function unusedByFaults({ families, experiments, scenario, exotic }: Gene
 
 export function withoutIsolation(workloads: CampaignRequest['workloads'], isolate = false): Rules {
   const isAsked =
-    isolate ||
-    workloads.some(
-      one =>
-        !hasCommand(one) || one.setup !== undefined || (one.command as CommandService).definition.isolate !== false,
-    )
-  return [!isAsked && { flags: ['--allow-real-servers'], why: 'is not used with `isolate: false`' }]
+    isolate || workloads.some(one => !hasCommand(one) || (one.command as CommandService).definition.isolate !== false)
+  return [!isAsked && { flags: consentFlagsWithoutSetup(workloads), why: 'is not used with `isolate: false`' }]
 }
+
+/** The flags of consent, except the one that a `setup` needs in any runtime. */
+const consentFlagsWithoutSetup = (workloads: CampaignRequest['workloads']): string[] =>
+  workloads.some(one => asService(one)?.setup) ? ['--allow-unisolated'] : ['--allow-unisolated', '--allow-real-servers']
 
 function needsSimulation({ families }: GenerateOptions): boolean {
   const kinds = families.flatMap(family => FAULT_FAMILIES[family])

@@ -6,15 +6,18 @@ import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { FAULT_NAMES } from '../../plan/sweep/fault-catalogue.ts'
 import { type LibraryFlags, libraryRequestOf } from '../../campaign/subjects/client/library-request.ts'
 import { CALLS } from '../../campaign/subjects/client/verifiable-protocol.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
+import type { Switches } from '../../config/switches.ts'
 import { withProgramFlags } from '../client/program-flags.ts'
 import { testClient } from '../client/test-client.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
+import { withConsentFlags } from '../isolation-flags.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import { showReplay } from '../replay/show-replay.ts'
 import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 
-type ClientFlags = CommonFlags & ReporterFlags & LibraryFlags
+type ClientFlags = CommonFlags & ReporterFlags & LibraryFlags & Switches
 
 const CHOSEN_BY_TOKEN = {
   flags: ['--faults', '--conditions', '--calls', '--random', '--seed', '--metadata'],
@@ -50,6 +53,7 @@ export function defineClient(command: Command): void {
     .option('-x, --max-failures <N>', 'stop after this many different failures; 0: never', '0')
     .addOption(metadataOption())
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
+  withConsentFlags(command, 'let the programs reach your servers, with namespaces or without')
   withReporters(command)
     .addHelpText('after', DETAILS)
     .action((token: string | undefined, flags: ClientFlags) =>
@@ -60,7 +64,8 @@ export function defineClient(command: Command): void {
           return showReplay({ kind: 'library', token }, noConfig, { ...flags, failOnClusterBug: false }, output)
         }
         const { seed = randomBytes(6).toString('hex') } = flags
-        const request = libraryRequestOf(undefined, { ...flags, seed, metadata: metadataSetting(flags.metadata) })
+        const settings = { seed, metadata: metadataSetting(flags.metadata), switches: readSwitches(flags) }
+        const request = libraryRequestOf(undefined, { ...flags, ...settings })
         return testClient(request, openReporters(flags, output), output)
       }),
     )

@@ -11,7 +11,7 @@ import { masked } from '../../base/secrets/secrets.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { followOutput, printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
 import { onInterrupt } from '../interrupt.ts'
-import { withIsolationFlags } from '../isolation-flags.ts'
+import { consentWords, withIsolationFlags } from '../isolation-flags.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import type { CliOutput } from '../output.ts'
 import { oneOf } from '../suggest.ts'
@@ -76,6 +76,7 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
   }
   const ofConfig = flags.config === undefined ? [] : ['--config', flags.config]
   if (flags.metadata !== undefined) ofConfig.push('--metadata', flags.metadata)
+  ofConfig.push(...consentWords(flags))
   if (code !== ExitCode.Unknown && flags.json !== true)
     output.line(
       `next: ${trialCommand('run', ...names, ...ofConfig, ...(code === ExitCode.Valid ? [] : ['--faults', 'none']))}`,

@@ -19,7 +19,7 @@ import { howToDecide, tellUndecided } from '../init/conclude.ts'
 import { isUneditedDraft, writeConfig } from '../../init/draft-file.ts'
 import { initService } from '../init/init-service.ts'
 import { initWorkflow, WORKFLOW } from '../init/init-workflow.ts'
-import { realServersOption } from '../isolation-flags.ts'
+import { CONSENT_FLAGS, consentWords, withConsentFlags } from '../isolation-flags.ts'
 import type { CliOutput } from '../output.ts'
 import { wordsBehindDashes } from '../service-flags.ts'
 import { checkFlags } from '../given-flags.ts'
@@ -54,7 +54,7 @@ export function defineInit(command: Command): void {
     .option('--service <NAME>', 'which of several consumers to test: its name, its folder or its main file')
     .option('--no-try', 'do not run the service: write only what its source plainly says')
     .addOption(metadataOption())
-    .addOption(realServersOption())
+  withConsentFlags(command)
     .addHelpText(
       'after',
       '\nA command after -- starts the service as a real process.\n' +
@@ -63,9 +63,7 @@ export function defineInit(command: Command): void {
     )
     .action((flags: InitFlags) =>
       runAction(flags, output => {
-        checkFlags(command, output, [
-          !flags.try && { flags: ['--allow-real-servers'], why: 'is not used with --no-try' },
-        ])
+        checkFlags(command, output, [!flags.try && { flags: CONSENT_FLAGS, why: 'is not used with --no-try' }])
         return init(flags, command.args, output)
       }),
     )
@@ -84,7 +82,7 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
     throw new TrialError('usage', `init takes no argument '${words[0]}'`, 'put the command last, after --')
   const isNew = !existsSync(file) || isUneditedDraft(file)
   const ofConfig = config === undefined ? [] : ['--config', config]
-  const doctor = trialCommand('doctor', ...ofConfig)
+  const doctor = trialCommand('doctor', ...ofConfig, ...consentWords(flags))
   if (
     !isNew &&
     (service ?? flags.metadata ?? [records, requests, programs, command, envFiles, env, setup].flat()[0]) !== undefined
@@ -94,7 +92,7 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
       `${file} exists and stays as it is`,
       `\`${doctor}\` prints the lines to add. To begin again, remove the file, or name another with --config`,
     )
-  const run = trialCommand('run', ...ofConfig)
+  const run = trialCommand('run', ...ofConfig, ...consentWords(flags))
   const writeAll = (text: string, { needsPackage, isFinished } = { needsPackage: true, isFinished: true }): void => {
     output.line(writeConfig(file, text, isFinished) ? `wrote ${file}` : `${file} exists and stays as it is`)
     if (needsPackage && !isInstalled)

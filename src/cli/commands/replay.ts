@@ -19,7 +19,7 @@ import { clusterBugOption } from '../cluster-bug-option.ts'
 import { runAction } from '../command-context.ts'
 import { checkFlags } from '../given-flags.ts'
 import { inspectOption } from '../inspect.ts'
-import { ISOLATION_FLAGS } from '../isolation-flags.ts'
+import { CONSENT_FLAGS, ISOLATION_FLAGS } from '../isolation-flags.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { findRun, foldersOfRuns, type NamedRun } from '../named-run.ts'
 import type { CliOutput } from '../output.ts'
@@ -143,12 +143,14 @@ function unusedBy(target: ReplayTarget, { workloads, config }: NamedRun, flags: 
       isRefused: true,
     },
     !hasCommand && {
-      flags: kind === 'plan' ? unusedBySetup(target.reproduction, SERVICE_FLAGS) : SERVICE_FLAGS,
+      flags:
+        kind === 'plan'
+          ? unusedBySetup(target.reproduction, SERVICE_FLAGS)
+          : SERVICE_FLAGS.filter(flag => !CONSENT_FLAGS.includes(flag)),
       why: 'is for a service with a `command`',
     },
-    ...(kind === 'plan'
-      ? unusedByPlan(target.reproduction, flags)
-      : withoutIsolation(services, target.isolate || readSwitches(flags, config).isolate)),
+    ...(kind === 'plan' ? unusedByPlan(target.reproduction, flags) : []),
+    ...(kind === 'service' ? withoutIsolation(services, target.isolate || readSwitches(flags, config).isolate) : []),
     kind !== 'library' && { flags: PROGRAM_FLAGS, why: 'is for a token of `trial client`' },
   ]
 }

@@ -14,6 +14,7 @@ import { wordsOf } from '../../init/progress.ts'
 import { sinkAssumptions } from '../../init/propose-sinks.ts'
 import { commandOf, commandTries } from '../../init/try-command.ts'
 import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
+import { requireConsent } from '../../service/hosting/process/network/consent.ts'
 import { STORES } from '../../service/definition/stores.ts'
 import { networkAbilities } from '../../campaign/subjects/process/run-survey.ts'
 import type { CliOutput } from '../output.ts'
@@ -56,6 +57,7 @@ export async function initCommand(
       const why = `${state}. Run ${commandIn(build.command, build.folder)}, ${AGAIN}, or add -- COMMAND`
       return refuse(name, main, why, request, output)
     }
+    if (isTried) await requireConsent(`service '${name}'`, request.switches)
     const start = new CommandStart(found, machine)
     const learning = learningFor(request, processTries(name, request, output), output)(name)
     const learned = isTried ? await learnCommand(start, learning) : surmiseCommand(start, given)

@@ -11,6 +11,7 @@ import { notProvided, notStarted, sharedRedis } from '../../init/system/not-prov
 import { databaseNames } from '../../init/system/system-draft.ts'
 import { byInput, SystemStart, takingPart } from '../../init/system/system-start.ts'
 import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
+import { requireConsent } from '../../service/hosting/process/network/consent.ts'
 import { networkAbilities } from '../../campaign/subjects/process/run-survey.ts'
 import type { CliOutput } from '../output.ts'
 import { refuse } from './conclude.ts'
@@ -56,6 +57,7 @@ export async function initSystem(
   const placed = { ...request, otherPrograms: () => [] }
   const obstacle = obstacleOf(programs, machine.postgres !== undefined)
   if (obstacle !== undefined) return refuse('the system', namesOf(programs), obstacle, placed, output)
+  if (isTried) await requireConsent('the system', request.switches)
   const start = new SystemStart(programs, machine, given)
   const learning = learningFor(placed, processTries(programs[0]!.name, placed, output), output)('the system')
   const learned = isTried ? await learnCommand(start, learning) : surmiseCommand(start, given)

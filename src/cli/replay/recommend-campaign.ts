@@ -8,6 +8,7 @@ import { isPin } from '../../replay/replay-pin.ts'
 import { configFlags } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
+import { consentWords } from '../isolation-flags.ts'
 import type { CliOutput } from '../output.ts'
 
 const PROGRAMS = ['producer', 'consumer', 'outage', 'recovery'] as const
@@ -25,11 +26,12 @@ export function recommendCampaign(
   if (hasRisk(replayed)) return
   if (target.kind === 'plan' && (fixes.length > 0 || !mayTestFix(target.reproduction, replayed))) return
   const isolate = target.kind === 'service' && (target.isolate === true || flags.isolate === true)
-  const switches = [...(isolate ? ['--isolate'] : []), ...(flags.allowRealServers ? ['--allow-real-servers'] : [])]
+  const switches = [...(isolate ? ['--isolate'] : []), ...consentWords(flags)]
   const config = configFile === undefined ? [] : configFlags({ config: configFile })
+  const ofPrograms = PROGRAMS.flatMap(name => (programs?.[name] === undefined ? [] : [`--${name}`, programs[name]]))
   const words =
     target.kind === 'library'
-      ? ['client', ...PROGRAMS.flatMap(name => (programs?.[name] === undefined ? [] : [`--${name}`, programs[name]]))]
+      ? ['client', ...ofPrograms, ...switches]
       : ownService === undefined
         ? ['run', replayed.workload, ...config, ...switches]
         : ['run', ...switches, ...ownService.words]

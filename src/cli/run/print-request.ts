@@ -30,7 +30,7 @@ const MAX_NAMED = 5
 /** `--print-config`. */
 export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
   const { workloads, baseSeed, trials, timeMs, jobs, shard, checkers, shrinkBudget, verifyEvery, generate } = request
-  const { failOnClusterBug, isolate, allowRealServers } = request.switches
+  const { failOnClusterBug, isolate, allowUnisolated, allowRealServers } = request.switches
   const settings = {
     workloads: workloads.map(({ name }) => name),
     baseSeed,
@@ -53,7 +53,7 @@ export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
     generate,
     // The words of a command are left out, because they may hold passwords.
     ...(workloads.some(one => supports(one, 'real-processes')) && {
-      commands: { ...request.commands, words: undefined, isolate, allowRealServers },
+      commands: { ...request.commands, words: undefined, isolate, allowUnisolated, allowRealServers },
     }),
     ...(request.starter === undefined ? {} : { redis: request.starter.shown }),
     ...(request.kafka?.running !== undefined

@@ -265,8 +265,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   readonly services?: Readonly<Record<string, ProgramDefinition>>
   /**
    * Runs each instance of a `command` in a network namespace, where every address leads to the trial or is refused.
-   * Where the system has none, the trial starts no process beside a real server that it knows of. What a `command` or
-   * `setup` writes to the project is thrown away. With `false`, a `command` reaches any server, and both change files.
+   * Where the system has none, no process starts without `--allow-unisolated`. What a `command` or `setup` writes to
+   * the project is thrown away. With `false`, a `command` reaches any server, and both change files.
    * @default true
    */
   readonly isolate?: boolean | IsolationDefinition

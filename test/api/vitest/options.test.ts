@@ -48,9 +48,10 @@ it.each<[NonNullable<RunTrialsOptions['conditions']>, object]>([
 })
 
 it('take only the switches of isolation from the environment, and override it', async () => {
-  for (const name of ['ISOLATE', 'ALLOW_REAL_SERVERS', 'FAIL_ON_CLUSTER_BUG']) vi.stubEnv(`TRIAL_${name}`, 'true')
+  for (const name of ['ISOLATE', 'ALLOW_UNISOLATED', 'ALLOW_REAL_SERVERS', 'FAIL_ON_CLUSTER_BUG'])
+    vi.stubEnv(`TRIAL_${name}`, 'true')
   const { switches } = await requestOf({ workload: command, allowRealServers: false })
-  expect(switches).toEqual({ isolate: true, allowRealServers: false, failOnClusterBug: false })
+  expect(switches).toEqual({ isolate: true, allowUnisolated: true, allowRealServers: false, failOnClusterBug: false })
 })
 
 it.each<[object, string]>([

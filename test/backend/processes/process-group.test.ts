@@ -1,14 +1,15 @@
 /** Real commands: signals reach all that they start, and nothing is left behind, however the harness ends. */
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { build } from 'rolldown'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { addSecret, forgetSecrets } from '../../../src/base/secrets/secrets.ts'
 import { Processes } from '../../../src/backend/processes/process-group.ts'
-import { processesOf } from '../../../src/backend/processes/process-table.ts'
+import { processesOf, signalGroup } from '../../../src/backend/processes/process-table.ts'
 import { LONG } from '../../long.ts'
 
 const WAIT = { timeout: 10_000, interval: 10 }
@@ -70,22 +71,44 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
     await expect(Processes.open('win32')).rejects.toMatchObject({ code: 'usage' })
   })
 
-  it('does not outlive a harness that gets SIGKILL, even while it is stopped', LONG, async ({ onTestFinished }) => {
+  /** Starts a harness with a temporary folder of its own, and a stopped command. */
+  async function startHarness() {
     const folder = mkdtempSync(join(tmpdir(), 'harness-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
     const file = join(folder, 'process-group.mjs')
     await build({ input: 'src/backend/processes/process-group.ts', platform: 'node', output: { file } })
-    const script = `const processes = await (await import(${JSON.stringify(file)})).Processes.open()
+    const opening = `const processes = await (await import(${JSON.stringify(file)})).Processes.open()`
+    const script = `${opening}
       const command = [process.execPath, '-e', ${JSON.stringify(FAMILY)}]
       const group = processes.start({ command, cwd: '/', env: process.env, onLine(line) {
         group.signal('SIGSTOP')
-        console.log(JSON.stringify([line, processes.folder]))
+        console.log(JSON.stringify([line, processes.folder, processes.keeper.pid]))
       } })`
-    const harness = spawn(process.execPath, ['--input-type=module', '-e', script])
+    const node = (code: string) =>
+      spawn(process.execPath, ['--input-type=module', '-e', code], { env: { ...process.env, TMPDIR: folder } })
+    const harness = node(script)
     onTestFinished(() => void harness.kill('SIGKILL'))
     const line = await new Promise<string>(resolve => createInterface(harness.stdout).once('line', resolve))
-    const [groups, kept] = JSON.parse(line) as [string, string]
+    const [groups, kept, keeper] = JSON.parse(line) as [string, string, number]
     expect([living(groups), existsSync(kept)]).toEqual([3, true])
+    return { harness, groups, kept, keeper, runAgain: () => once(node(`${opening}; await processes.close()`), 'close') }
+  }
+
+  it('keeps its folder after SIGKILL to the watchdog too, until a run begins after its end', LONG, async () => {
+    const { harness, groups, kept, keeper, runAgain } = await startHarness()
+    process.kill(keeper, 'SIGKILL')
+    harness.kill('SIGKILL')
+    await once(harness, 'exit')
+    await runAgain()
+    const isKept = existsSync(kept)
+    for (const group of groups.split(' ')) signalGroup(Number(group), 'SIGKILL')
+    await vi.waitUntil(() => living(groups) === 0, WAIT)
+    await runAgain()
+    expect([isKept, existsSync(kept)]).toEqual([true, false])
+  })
+
+  it('does not outlive a harness that gets SIGKILL, even while it is stopped', LONG, async () => {
+    const { harness, groups, kept } = await startHarness()
     harness.kill('SIGKILL')
     await vi.waitFor(() => expect([living(groups), existsSync(kept)]).toEqual([0, false]), WAIT)
   })

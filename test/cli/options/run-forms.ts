@@ -7,7 +7,7 @@ import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
 
 export const SERVICE = `--feed orders --writes invoices --value {id} --header a=b --env A=b --instances 1 --postgres
   --allow handled-twice`
-export const ISOLATION = '--isolate --allow-real-servers'
+export const ISOLATION = '--isolate --allow-unisolated --allow-real-servers'
 export const SCENARIO = "--scenario 'kill before OffsetCommit'"
 export const CONDITIONS = '--conditions none'
 export const VARIANT = '--variant large-amounts'
@@ -73,6 +73,9 @@ const OF_PROCESSES = `--isolate ${SCENARIO} ${CONDITIONS} --rounds 2 --no-shrink
   --no-risks --fail-on-cluster-bug`
 const isolated = (subject: string): Comparison[] =>
   each(`run --seed a --print-config --isolate ${subject}`, '--allow-real-servers')
+/** Without programs on the PATH, isolation is not available. */
+export const NO_NAMESPACES = { env: { PATH: '{project}', TRIAL_ALLOW_UNISOLATED: '0' } }
+export const CONSENT_ACTS = { '--allow-unisolated': /was not started, because without isolation it could change/ }
 const varied = (subject: string): Comparison[] => [
   [`run --print-config --config in/varied.mjs ${subject}`, { [VARIANT]: /"variant": "large-amounts"/ }],
 ]

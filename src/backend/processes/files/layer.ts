@@ -21,6 +21,19 @@ interface Part {
   readonly kind: 'folder' | 'frame' | 'file'
 }
 
+/** What lies between a layer and the user's files. */
+export interface Below {
+  /** The folder of an earlier layer. */
+  readonly layer: string | undefined
+  /** A folder with copies of some files, each at its whole path. */
+  readonly copies: string | undefined
+}
+
+/** Returns where a layer and what is below it can be kept. The kernel refuses layers that lie within each other. */
+export function storeFor({ disk, memory }: ParentNamespace, roots: readonly string[]): string {
+  return realPathOf(roots.some(root => isWithin(realPathOf(disk), root)) ? memory : disk)
+}
+
 export class Layer {
   /** Holds what the processes have written. */
   readonly folder: string
@@ -34,14 +47,13 @@ export class Layer {
   /**
    * Mounts the overlays out of sight, since they would hide folders that later mounts need. `cover` puts them in place.
    * @param roots none lies within another
-   * @param below the folder of an earlier layer, on which this one builds
    */
-  static prepare(namespace: MountNamespace, roots: readonly string[], below: string | undefined): Layer {
-    const { disk, memory } = namespace.parent
-    // The kernel refuses layers that lie within each other.
-    if (roots.some(root => isWithin(realPathOf(disk), root))) return new Layer(namespace, roots, memory, below, true)
+  static prepare(namespace: MountNamespace, roots: readonly string[], below: Below): Layer {
+    const memory = realPathOf(namespace.parent.memory)
+    const store = storeFor(namespace.parent, roots)
+    if (store === memory) return new Layer(namespace, roots, memory, below, true)
     // Not every file system can hold a layer, such as that of a container, which is an overlay itself.
-    const onDisk = new Layer(namespace, roots, disk, below, false)
+    const onDisk = new Layer(namespace, roots, store, below, false)
     if (onDisk.problem === undefined || onDisk.readOnly.length > 0) return onDisk
     removeLayer(namespace.parent, onDisk.folder)
     return new Layer(namespace, roots, memory, below, true)
@@ -51,12 +63,12 @@ export class Layer {
     namespace: MountNamespace,
     roots: readonly string[],
     store: string,
-    below: string | undefined,
+    below: Below,
     isLastTry: boolean,
   ) {
     this.namespace = namespace
     this.roots = roots
-    this.folder = join(realPathOf(store), basename(mkdtempSync(this.seen(join(realPathOf(store), 'layer-')))))
+    this.folder = join(store, basename(mkdtempSync(this.seen(join(store, 'layer-')))))
     const mountPoints = [...mountPointsOf('self').keys()]
     const parts = roots.flatMap(root => this.partsOf(root, mountPoints))
     for (const root of roots) mkdirSync(this.seen(this.staged(root)), { recursive: true })
@@ -113,16 +125,23 @@ export class Layer {
     return [{ path, kind: 'frame' }, ...parts]
   }
 
-  private overlayOf({ path }: Part, below: string | undefined): Mount {
-    const [lower, upper, work] = ['lower', 'upper', 'work'].map(name => partFolder(this.folder, path, name))
+  private overlayOf({ path, kind }: Part, below: Below): Mount {
+    const [lower, copies, upper, work] = ['lower', 'copies', 'upper', 'work'].map(name =>
+      partFolder(this.folder, path, name),
+    )
     for (const folder of [upper!, work!]) mkdirSync(this.seen(folder))
     // The top folder of an overlay has the mode and the owner of the upper one.
     const { mode, uid, gid } = statSync(path)
     const { hasUserNamespace } = this.namespace.held
     chmodSync(this.seen(upper!), mode)
     if (!hasUserNamespace) chownSync(this.seen(upper!), uid, gid)
-    const earlier =
-      below === undefined ? [] : [partFolder(below, path, 'upper')].filter(one => existsSync(this.seen(one)))
+    const written = below.layer === undefined ? [] : [partFolder(below.layer, path, 'upper')]
+    const earlier = written.filter(one => existsSync(this.seen(one)))
+    // A frame shows copies of its files anyway.
+    if (below.copies !== undefined && kind === 'folder' && existsSync(this.seen(below.copies + path))) {
+      symlinkSync(below.copies + path, this.seen(copies!))
+      earlier.push(copies!)
+    }
     // Without `volatile`, the end of each run would wait until the whole file system is flushed.
     const options = [`lowerdir=${[...earlier, lower].join(':')}`, `upperdir=${upper}`, `workdir=${work}`, 'volatile']
     return ['trial', this.staged(path), 'overlay', [...options, ...(hasUserNamespace ? ['userxattr'] : [])].join()]

@@ -1,5 +1,6 @@
 /** Compares and walks the real paths of the user's files. */
-import { accessSync, constants, type Dirent, readdirSync, readlinkSync, realpathSync } from 'node:fs'
+import { accessSync, constants, type Dirent, lstatSync, readdirSync, readlinkSync, realpathSync } from 'node:fs'
+import type { Stats } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { FOLDER_PREFIX } from '../process-group.ts'
 
@@ -27,6 +28,14 @@ export function ifReadable<Result>(read: () => Result): Result | undefined {
     return undefined
   }
 }
+
+/** Follows no link. */
+export const statOf = (path: string): Stats | undefined => ifReadable(() => lstatSync(path, { throwIfNoEntry: false }))
+
+/** Differs after each change of a file. */
+export const stampOf = (stats: Stats | undefined): string => `${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`
+
+export const isMine = ({ uid, gid }: Stats): boolean => uid === process.getuid!() && gid === process.getgid!()
 
 export const isWritable = (path: string): boolean => ifReadable(() => accessSync(path, constants.W_OK) ?? true) ?? false
 

@@ -2,13 +2,14 @@
  * A copy of the project, for processes that cannot have a layer. Each file lies at its whole path below one folder, so
  * relative paths keep working. Runs take turns with a copy, and each restores only the files that differ.
  */
-import { chmodSync, constants, copyFileSync, lstatSync, mkdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
-import { type Stats, statfsSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
+import { chmodSync, constants, copyFileSync, mkdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
+import { type Stats, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { TrialError } from '../../../base/trial-error.ts'
 import { FOLDER_PREFIX, lastingFolder } from '../process-group.ts'
-import { entriesOf, ifReadable, isOfProject, isWithin, realPathOf, walk } from './paths.ts'
+import { bytesText, CopySize, freeBytes } from './copy-size.ts'
+import { entriesOf, ifReadable, isOfProject, isWithin, realPathOf, stampOf, statOf, walk } from './paths.ts'
 
 /** Scripts and settings, which may name the project by its absolute path, are smaller than this. */
 const MAX_TEXT_BYTES = 2 ** 18
@@ -17,7 +18,7 @@ const SLICE_MS = 50
 /** What precedes an absolute path: a separator, a URL without a host, a default in the shell, or a short option. */
 const BEFORE_PATH = /^|[^\w./~})-]|:\/{2,3}|\$\{\w+:?-|(?:^|[\s"'])-[A-Za-z]/
 const OWNER_ACCESS = 0o700
-const MIB = 2 ** 20
+const MAX_NAMED_ROOTS = 3
 
 export interface CopyOptions {
   /** Real paths, none of which lies within another. */
@@ -28,8 +29,16 @@ export interface CopyOptions {
   readonly isMounted: boolean
 }
 
-const statOf = (path: string): Stats | undefined => ifReadable(() => lstatSync(path, { throwIfNoEntry: false }))
-const stampOf = (stats: Stats | undefined): string => `${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`
+export const rootsText = (roots: readonly string[]): string =>
+  roots.slice(0, MAX_NAMED_ROOTS).join(', ') +
+  (roots.length > MAX_NAMED_ROOTS ? ` and ${roots.length - MAX_NAMED_ROOTS} more` : '')
+
+function* pathsIn(roots: readonly string[]): Generator<string> {
+  for (const root of roots) {
+    yield root
+    for (const [path] of walk(root)) yield path
+  }
+}
 
 export class ProjectCopy {
   readonly folder: string
@@ -41,20 +50,21 @@ export class ProjectCopy {
   private source = ''
   private pausesAt = 0
 
-  /** @throws TrialError('output') if the copy would take more than half of the free space */
-  static async create(options: CopyOptions): Promise<ProjectCopy> {
+  /**
+   * @param announce is called before any file is copied
+   * @throws TrialError('output') if the copy would not fit
+   */
+  static async create(options: CopyOptions, announce?: (size: CopySize) => void): Promise<ProjectCopy> {
     const folder = realPathOf(await lastingFolder('copy'))
-    const { bavail, bsize } = statfsSync(folder)
-    let bytes = 0
-    for (const root of options.roots)
-      for (const [path] of walk(root))
-        if ((bytes += statOf(path)?.size ?? 0) > (bavail * bsize) / 2)
-          throw new TrialError(
-            'output',
-            `the processes must run in a copy of ${root}, which is too large for the ` +
-              `${Math.round((bavail * bsize) / MIB)} MiB that are free in the temporary folder`,
-            'set TMPDIR to a folder with more space, or move what the service does not need out of the project',
-          )
+    const size = new CopySize(pathsIn(options.roots))
+    if (!size.fitsInto(folder))
+      throw new TrialError(
+        'output',
+        `the processes must run in a copy of ${rootsText(options.roots)} (${size.text}), which is too large for the ` +
+          `${bytesText(freeBytes(folder))} that are free in the temporary folder`,
+        'set TMPDIR to a folder with more space, or move what the service does not need out of the project',
+      )
+    announce?.(size)
     return new ProjectCopy(folder, options)
   }
 

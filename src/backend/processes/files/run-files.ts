@@ -6,10 +6,13 @@ import { existsSync } from 'node:fs'
 import { TrialError } from '../../../base/trial-error.ts'
 import { seenBy } from '../namespace/holder.ts'
 import { MountNamespace } from '../namespace/mounts.ts'
+import type { ParentNamespace } from '../namespace/parent-namespace.ts'
 import type { CommandOptions } from '../process-group.ts'
-import { Layer, removeLayer } from './layer.ts'
-import { isWithin, realPathOf } from './paths.ts'
-import { ProjectCopy } from './project-copy.ts'
+import { CopySize } from './copy-size.ts'
+import { copyForeignFiles, currentCopies, findForeignFiles } from './foreign-files.ts'
+import { Layer, removeLayer, storeFor } from './layer.ts'
+import { isWithin, realPathOf, statOf } from './paths.ts'
+import { ProjectCopy, rootsText } from './project-copy.ts'
 import { UserFiles } from './user-files.ts'
 
 /** What the processes of a run have written. It is plain data, so that runs in other threads can start from it. */
@@ -29,18 +32,22 @@ export interface RunFilesOptions {
   readonly written?: WrittenFiles | undefined
   /** Ends the copying early, after which no process may start. */
   readonly signal?: AbortSignal | undefined
+  /** Is told of a costly copy, before it is made. */
+  readonly warn: (sentence: string) => void
 }
 
 interface Project {
   readonly roots: readonly string[]
   /** The folders that get a layer. */
   readonly layered: readonly string[]
-  readonly needsCopy: boolean
+  /** What has another owner or group, and needs a copy below the layer. */
+  readonly foreign: readonly string[]
 }
 
 /** Each project is searched once, since that reads all of its folders. */
 const projects = new Map<string, Project>()
 const idleCopies = new Map<string, ProjectCopy[]>()
+const announced = new Set<string>()
 
 export class RunFiles {
   namespace: MountNamespace | undefined = undefined
@@ -110,12 +117,21 @@ export class RunFiles {
     if (hasNamespaces) this.namespace = await MountNamespace.create(ownFolders[0]!)
     if (paths.length === 0) return
     const project = (this.project = written?.project ?? projects.get(this.key) ?? this.search())
-    if (this.namespace === undefined) return void (await this.takeCopy(project))
-    const { readOnly, problem } = (this.layer = Layer.prepare(this.namespace, project.layered, written?.layer))
+    if (this.namespace === undefined) return void (await this.takeCopy(project, 'there are no namespaces'))
+    // If `setup` has written to a copy of the project, this run needs one too.
+    const copies = written?.copy === undefined ? await this.copyForeign(project, this.namespace.parent) : undefined
+    this.layer = Layer.prepare(this.namespace, project.layered, { layer: written?.layer, copies })
+    const { readOnly, problem } = this.layer
     const isOfProject = (path: string): boolean => project.roots.some(root => isWithin(path, root))
     const failed = problem === undefined ? [] : readOnly
-    const lacksLayer = failed.some(path => isOfProject(path) || project.roots.some(root => isWithin(root, path)))
-    const copy = project.needsCopy || lacksLayer ? await this.takeCopy(project) : undefined
+    const bare = failed.find(path => isOfProject(path) || project.roots.some(root => isWithin(root, path)))
+    const whyCopied =
+      bare !== undefined
+        ? `${bare} can have no overlay (${problem})`
+        : project.foreign.length > 0 && copies === undefined
+          ? `its files of other owners or groups, such as ${exampleOf(project)}, are too large for the layer`
+          : undefined
+    const copy = whyCopied === undefined ? undefined : await this.takeCopy(project, whyCopied)
     const copied = project.roots.flatMap(root => (copy === undefined ? [] : [[root, copy.folder + root] as const]))
     const own = ownFolders.map(folder => [realPathOf(folder), folder] as const)
     this.layer.cover([...copied.filter(([, source]) => existsSync(source)), ...own])
@@ -127,18 +143,55 @@ export class RunFiles {
   private search(): Project {
     const files = new UserFiles(this.options.paths)
     const layered = this.namespace === undefined ? [] : files.folders()
-    const needsCopy = this.namespace?.held.hasUserNamespace === true && files.hasOtherOwners(layered)
-    const project = { roots: files.project, layered, needsCopy }
+    const foreign = this.namespace?.held.hasUserNamespace === true ? findForeignFiles(files.project, layered) : []
+    const project = { roots: files.project, layered, foreign }
     projects.set(this.key, project)
     return project
   }
 
-  private async takeCopy({ roots }: Project): Promise<ProjectCopy> {
+  /** @returns undefined if there is no foreign file, or no room for their copies */
+  private async copyForeign(project: Project, parent: ParentNamespace): Promise<string | undefined> {
+    const { foreign, layered } = project
+    if (foreign.length === 0) return undefined
+    const store = storeFor(parent, layered)
+    const current = currentCopies(foreign, store)
+    if (current !== undefined) return current
+    const size = new CopySize(foreign)
+    if (!size.fitsInto(seenBy(parent, store))) {
+      if (this.options.written === undefined) return undefined
+      // A copy of the project would hide what `setup` has written to its layer.
+      throw new Error(`there is no room to copy the files of other owners or groups (${size.text})`)
+    }
+    if (size.isNoticeable)
+      this.warnOnce(
+        'foreign',
+        `the project's writable files of other owners or groups, such as ${exampleOf(project)}, are copied ` +
+          `(${size.text}). To save that time, give them your user and group with chown`,
+      )
+    return copyForeignFiles(foreign, parent, store, this.options.signal)
+  }
+
+  private async takeCopy({ roots }: Project, why: string): Promise<ProjectCopy> {
     const { paths, hasNamespaces, written, signal } = this.options
     const aliases = paths.filter(path => realPathOf(path) !== path)
+    const announce = (size: CopySize): void =>
+      this.warnOnce('project', `its processes run in a copy of ${rootsText(roots)} (${size.text}), because ${why}`)
     this.copy =
-      idleCopies.get(this.key)?.pop() ?? (await ProjectCopy.create({ roots, aliases, isMounted: hasNamespaces }))
+      idleCopies.get(this.key)?.pop() ??
+      (await ProjectCopy.create({ roots, aliases, isMounted: hasNamespaces }, announce))
     await this.copy.restore(written?.copy, signal)
     return this.copy
   }
+
+  private warnOnce(subject: 'foreign' | 'project', sentence: string): void {
+    if (!announced.has(subject + this.key)) this.options.warn(sentence)
+    announced.add(subject + this.key)
+  }
+}
+
+/** The largest file, since the user gains most by changing its owner. */
+function exampleOf({ foreign }: Project): string {
+  const sized = foreign.map(path => ({ path, stats: statOf(path) }))
+  const sizeOf = ({ stats }: (typeof sized)[number]): number => (stats?.isFile() === true ? stats.size : -1)
+  return sized.reduce((largest, one) => (sizeOf(one) > sizeOf(largest) ? one : largest)).path
 }

@@ -1,11 +1,11 @@
 /** Finds the files that a real process must not change: the project, the home, and what their links lead to. */
-import { existsSync, lstatSync, type Stats, statSync } from 'node:fs'
+import { existsSync, type Stats, statSync } from 'node:fs'
 import { homedir, tmpdir, userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
 import { PACKAGE } from '../../../base/package-folder.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { mountPointsOf } from '../namespace/mounts.ts'
-import { ancestorsOf, ifReadable, isWithin, isWritable, outermost, realPathOf, walk } from './paths.ts'
+import { ancestorsOf, ifReadable, isMine, isWithin, isWritable, outermost, realPathOf, walk } from './paths.ts'
 
 /** Their files are devices and state of the kernel, as the target of a link to standard output is. */
 const SYSTEM_FOLDERS = ['/dev', '/proc', '/sys']
@@ -86,28 +86,7 @@ export class UserFiles {
     const all = [...this.project.map(folderOf).map(widened), ...[...this.linked, ...ofHomes].map(folderOf)]
     return outermost(all.filter(folder => folder !== '/' && existsSync(folder)))
   }
-
-  /**
-   * Whether a process may write a file of the project that has another owner or group, or lies in such a folder. A user
-   * namespace knows only the user's own ids, so its layer would refuse that write.
-   */
-  hasOtherOwners(layerFolders: readonly string[]): boolean {
-    const isOther = (path: string): boolean => {
-      const stats = ifReadable(() => lstatSync(path))
-      return stats !== undefined && !stats.isSymbolicLink() && !isMine(stats)
-    }
-    const isInLayer = (path: string): boolean => layerFolders.some(folder => isWithin(dirname(path), folder))
-    return this.project.some(root => {
-      if ([root, ...ancestorsOf(root)].some(path => isInLayer(path) && isOther(path)) && isWritable(root)) return true
-      const others = new Set<string>()
-      for (const [path] of walk(root))
-        if ((others.has(dirname(path)) || isOther(path)) && others.add(path) && isWritable(path)) return true
-      return false
-    })
-  }
 }
-
-const isMine = ({ uid, gid }: Stats): boolean => uid === process.getuid!() && gid === process.getgid!()
 
 /** Returns the repository around a path, and the folders above it from which Node loads packages. */
 function surroundingsOf(path: string): readonly string[] {

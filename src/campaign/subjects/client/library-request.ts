@@ -2,10 +2,12 @@
 import { TrialError } from '../../../base/trial-error.ts'
 import { duration, oneOf, wholeNumber } from '../../../base/setting-values.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
+import type { Switches } from '../../../config/switches.ts'
 import { shellWords } from '../../../formats/shell-words.ts'
 import { conditionsOf } from '../../../plan/conditions/named-conditions.ts'
 import { chosenFaults } from '../../../plan/sweep/chosen-faults.ts'
 import { checkedConditions, defaultConditions } from './live/library-conditions.ts'
+import type { LibraryNetwork } from './live/library-network.ts'
 import { programsOf } from './live/library-plan.ts'
 import type { LibraryOptions } from './live/library-subject.ts'
 import { readLibraryToken } from './live/library-token.ts'
@@ -17,10 +19,14 @@ export interface LibraryFlags extends Partial<Record<Flag, string | undefined>> 
   readonly metadata?: MetadataMode | undefined
   readonly conditions?: string | undefined
   readonly calls?: string | undefined
+  readonly switches?: Switches
   readonly out: string
 }
 
-export interface LibraryRequest extends Omit<LibraryOptions, 'onExperiment' | 'onFailure' | 'onUnconfirmed'> {
+type OfCampaign = 'onExperiment' | 'onFailure' | 'onUnconfirmed' | keyof LibraryNetwork
+
+export interface LibraryRequest extends Omit<LibraryOptions, OfCampaign> {
+  readonly switches: Switches
   /** For both, 0 is no limit. */
   readonly timeMs: number
   readonly maxFailures: number
@@ -72,6 +78,7 @@ export function libraryRequestOf(given: string | undefined, flags: LibraryFlags)
     timeMs: flags.time === undefined ? 0 : duration('--time', flags.time),
     maxFailures: wholeNumber('--max-failures', maxFailures, 0, 1_000),
     only: token?.experiments,
+    switches: flags.switches ?? {},
     out: flags.out,
     writesReports: true,
     keepsTraces: true,

@@ -13,6 +13,7 @@ import { unshrunk } from '../../../trial/shrink-failure.ts'
 import { writeReport } from '../process/campaign/sweep-reports.ts'
 import type { LibraryRequest } from './library-request.ts'
 import { libraryWorkload } from './library-workload.ts'
+import { chooseLibraryNetwork } from './live/library-network.ts'
 import { type LibraryFailure, LibrarySubject, roundText } from './live/library-subject.ts'
 import { libraryToken } from './live/library-token.ts'
 import { ROLES } from './verifiable-protocol.ts'
@@ -23,12 +24,18 @@ export async function testLibrary(
   output: CampaignOutput,
   onFailure?: (failure: ReportedFailure) => void,
 ) {
+  const warned = new Set<string>()
+  const network = await chooseLibraryNetwork(request.switches, sentence => {
+    if (!warned.has(sentence)) output.warn(`warning: the client: ${masked(sentence)}`)
+    warned.add(sentence)
+  })
   if (request.writesReports) prepareOut(request.out)
   const found: LibraryFailure[] = []
   const failures: ReportedFailure[] = []
   const onProgress = (line: string): void => output.progress(line, true)
   const subject = new LibrarySubject({
     ...request,
+    ...network,
     onExperiment: onProgress,
     async onFailure(failure) {
       found.push(failure)

@@ -4,16 +4,18 @@
  * from this thread. However the harness ends, the operating system closes that pipe, and the shell cleans up.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { closeSync } from 'node:fs'
 import { connect } from 'node:net'
+import { dirname } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { workerData } from 'node:worker_threads'
-import { spawnKeeper } from '../../../backend/processes/keeper.ts'
+import { holdFolder, removeLeftFolders, spawnKeeper } from '../../../backend/processes/keeper.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
 /** Builds the script that runs a server, and kills its whole process group once the pipe closes or the server ends. */
-const keepServer = (stopSignal: string | undefined): string => `exec 4<&0; ulimit -c 0; trap : INT QUIT
-(trap '' HUP INT TERM QUIT; read _ <&4; ${stopSignal ? `kill -s ${stopSignal} 0; sleep 20;` : ''} kill -s KILL 0) &
-"$@" </dev/null 4<&- 2>&1
+const keepServer = (stopSignal: string | undefined): string => `exec 5<&0; ulimit -c 0; trap : INT QUIT
+(trap '' HUP INT TERM QUIT; read _ <&5; ${stopSignal ? `kill -s ${stopSignal} 0; sleep 20;` : ''} kill -s KILL 0) &
+"$@" </dev/null 5<&- 2>&1
 status=$?; trap '' PIPE; echo "exit status $status"; kill -s KILL 0`
 const KEPT_OUTPUT = 4_000
 
@@ -50,19 +52,22 @@ function carryOut(order: Order): void {
   switch (order.kind) {
     case 'folder':
       paths.set(id, order.path)
+      void removeLeftFolders(dirname(order.path))
       // Servers inherit the pipe of the folder's shell, so the folder is removed only after the last server has ended.
       return keep(id, spawnKeeper(order.path))
     case 'spawn': {
       // Pass on few variables: MYSQL_HOST, MYSQL_HOME and the like would point to the user's own servers.
       const { PATH, LD_LIBRARY_PATH } = process.env
       const cwd = paths.get(order.folder)!
+      const held = holdFolder(cwd)
       const shell = spawn('/bin/sh', ['-c', keepServer(order.stopSignal), 'trial-server', ...order.command], {
         cwd,
         detached: true,
         ...order.owner,
         env: { PATH, LD_LIBRARY_PATH, HOME: cwd, TMPDIR: cwd, TZ: 'UTC', LC_ALL: 'C' },
-        stdio: ['pipe', 'pipe', 'pipe', streams.get(order.folder)!],
+        stdio: ['pipe', 'pipe', 'pipe', streams.get(order.folder)!, ...held],
       })
+      held.forEach(descriptor => closeSync(descriptor))
       return keep(id, shell)
     }
     case 'connect': {

@@ -157,6 +157,7 @@ class Instances implements RealProcesses {
       ownFolders: [this.processes!.folder, ...(speedsUpStarts ? [await archiveFolder()] : [])],
       written: setup?.files,
       signal,
+      warn: network.warn,
     })
     await this.files.open()
     return this.files

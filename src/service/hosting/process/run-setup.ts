@@ -17,6 +17,7 @@ import { Authority } from './certificates.ts'
 import { type DatabaseName, DATABASES } from './databases.ts'
 import { Launch } from './launch.ts'
 import { chooseNetwork } from './network/choose-network.ts'
+import { setupRefusal } from './network/consent.ts'
 import { HostNetwork } from './network/host-network.ts'
 import { IsolatedNetwork, namespacesOfSetup } from './network/isolated-network.ts'
 import { addInstance, type Client, type Network, type NetworkContext } from './network/network.ts'
@@ -46,6 +47,7 @@ export async function runSetup(
   folder: string,
   sessions: Sessions,
   switches: Switches,
+  warn: (sentence: string) => void,
 ): Promise<{ readonly output: readonly string[]; readonly files: WrittenFiles | undefined }> {
   const { allowRealServers = false } = switches
   const output: string[] = []
@@ -54,7 +56,7 @@ export async function runSetup(
     .filter(({ definition: { setup = [] } }) => setup.length > 0)
     .map(program => ({ ...program, hosts: program.hosts.slice(0, 1) }))
   const support = await namespacesOfSetup().support()
-  if (!support.isAvailable && !allowRealServers) throw refusal(definition.name, support)
+  if (!support.isAvailable && !allowRealServers) throw setupRefusal(definition.name, support)
   const choice = support.isAvailable
     ? undefined
     : await chooseNetwork({ definition, programs, folder }, { allowRealServers }, text => output.push(text))
@@ -76,6 +78,7 @@ export async function runSetup(
     paths: isIsolated(given, switches) ? projectPaths(programsOf(given, 0), folder) : [],
     hasNamespaces: support.isAvailable,
     ownFolders: [processes.folder],
+    warn,
   })
   let all: Network | undefined
   try {
@@ -109,14 +112,6 @@ export async function runSetup(
       .finally(() => files.close())
   }
 }
-
-const refusal = (name: string, support: { readonly reason: string; readonly remedy: string }): TrialError =>
-  new TrialError(
-    'config',
-    `the setup of service '${name}' was not started, because it could reach your own databases: ` + support.reason,
-    `${support.remedy}; if the commands may change any database that they name, add --allow-real-servers, ` +
-      'or set TRIAL_ALLOW_REAL_SERVERS=1',
-  )
 
 /** Runs one setup command at a time, and relays its connections to the databases. */
 class SetupCommands implements Client {

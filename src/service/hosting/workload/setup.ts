@@ -7,6 +7,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { RecordedEvents } from '../../../../workloads/contract.ts'
 import type { WrittenFiles } from '../../../backend/processes/files/run-files.ts'
+import { masked } from '../../../base/secrets/secrets.ts'
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import type { Switches } from '../../../config/switches.ts'
 import type { MigratedStore } from '../../databases/migration-program.ts'
@@ -39,6 +40,8 @@ export class Setup {
   private readonly databases: Databases
   /** The recording's key in Node's environment data, which new threads and other copies of this package also see. */
   private readonly key: string
+  /** Most callers have no output to give, and a copy of the project must not be silent. */
+  private warn = (sentence: string): void => console.warn(`warning: ${this.definition.name}: ${masked(sentence)}`)
 
   /** @returns undefined for a definition without `setup` */
   static of(definition: ServiceDefinition, folder: string, databases: Databases): Setup | undefined {
@@ -83,7 +86,8 @@ export class Setup {
     return getEnvironmentData(this.key) as Recording | undefined
   }
 
-  allow(switches: Switches): void {
+  allow(switches: Switches, warn = this.warn): void {
+    this.warn = warn
     setEnvironmentData(`${this.key}:switches`, switches)
   }
 
@@ -124,7 +128,7 @@ export class Setup {
     // A command may use all databases, so each waits after its migrations until the others have had theirs.
     const prepare = async ([first, ...others]: Databases): Promise<void> => {
       if (first === undefined)
-        return void (result = await runSetup(this.definition, this.folder, sessions, this.switches))
+        return void (result = await runSetup(this.definition, this.folder, sessions, this.switches, this.warn))
       const run = (store: MigratedStore): Promise<void> => {
         sessions.set(store.host, new SetupSession(store, nowMs))
         return prepare(others)

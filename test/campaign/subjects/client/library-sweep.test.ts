@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { LibraryPoint } from '../../../../src/campaign/subjects/client/live/library-cluster.ts'
 import { isAimed, LEADER_MOVES } from '../../../../src/campaign/subjects/client/live/library-experiment.ts'
+import type { LibraryNetwork } from '../../../../src/campaign/subjects/client/live/library-network.ts'
 import { LibrarySubject, type LibraryOptions } from '../../../../src/campaign/subjects/client/live/library-subject.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../../../src/campaign/subjects/client/live/run-library.ts'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
@@ -45,9 +46,11 @@ async function runOf({ next, conditions }: LibraryRunOptions, scripted: Scripted
 async function sweep(script: ScriptedRun[], options: Partial<LibraryOptions> = {}, timeMs = 0) {
   const limits = { outageMs: 1, recoveryMs: 1, random: 0 }
   const listeners = { onExperiment() {}, async onFailure() {}, async onUnconfirmed() {} }
+  // The scripted runs start no process.
+  const network = {} as LibraryNetwork
   const conditions: unknown[] = []
   const subject = new LibrarySubject(
-    { programs: [], seed: 'a', faults: ['kill'], ...limits, ...listeners, ...options },
+    { programs: [], seed: 'a', faults: ['kill'], ...limits, ...listeners, ...network, ...options },
     run => {
       conditions.push(run.conditions)
       return runOf(run, script.shift() ?? {})

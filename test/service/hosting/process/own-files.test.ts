@@ -1,9 +1,19 @@
 /** Real processes see the user's files and change none: with a layer, with a copy, and where no overlay can be mounted. */
-import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
+import { experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG } from '../../../long.ts'
 import { type Machine, requireNamespaces, trialOn } from './decoys.ts'
@@ -42,10 +52,11 @@ interface Layout {
   readonly home?: string
   readonly tmp?: string
   readonly isolate?: false
+  readonly hasSetup?: boolean
 }
 
 /** The service notes what it finds at its start, and then overwrites all that it can reach. */
-function user({ home = 'home', tmp, isolate }: Layout = {}) {
+function user({ home = 'home', tmp, isolate, hasSetup = true }: Layout = {}) {
   const all = emptyFolder()
   const elsewhere = emptyFolder()
   const notes = join(emptyFolder(), 'seen')
@@ -53,8 +64,8 @@ function user({ home = 'home', tmp, isolate }: Layout = {}) {
   const cwd = join(all, 'shop/billing')
   const service = {
     name: 'a',
-    command: ['./built'],
-    setup: ['echo prepared >state; rm obsolete; cp start built'],
+    command: [hasSetup ? './built' : './start'],
+    ...(hasSetup && { setup: ['echo prepared >state; rm obsolete; cp start built'] }),
     env: { NAMED: join(cwd, 'named') },
     feeds: [{ name: 'orders' }],
     instances: 1,
@@ -88,7 +99,7 @@ function user({ home = 'home', tmp, isolate }: Layout = {}) {
     cwd,
     tmpdir,
     contents: () => [contentsOf(all), contentsOf(elsewhere)],
-    starts: () => readFileSync(notes, 'utf8').trimEnd().split('\n'),
+    starts: () => (existsSync(notes) ? readFileSync(notes, 'utf8').trimEnd().split('\n') : []),
     trial: ({ prefix = [], without }: Partial<Machine>, ...words: readonly string[]) =>
       trialOn({ decoys: [], without, prefix: [...variables, ...AWAITS_REMOVAL, ...prefix] }, cwd, ...words),
   }
@@ -97,6 +108,8 @@ function user({ home = 'home', tmp, isolate }: Layout = {}) {
 /** A campaign with two runs: the baseline and its reference run. */
 const RUN = 'run --seed a --faults none --conditions none --allow-real-servers'.split(' ')
 const AFTER_SETUP = 'prepared mine mine mine mine mine mine'
+const COPIED = /^warning: a: its processes run in a copy of \S+shop.* \(\d+ files, \d+ [KM]iB\), because (.*)/gm
+const whyCopied = (output: string): string => [...output.matchAll(COPIED)].map(([, why]) => why).join('\n')
 const mounting = (line: string): readonly string[] => ['sh', '-c', `${line} && exec "$@"`, 'sh']
 
 /** Returns a prefix under which `mount` refuses overlays, as an old kernel does. */
@@ -111,7 +124,7 @@ function withoutOverlays(): readonly string[] {
 describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
   beforeAll(requireNamespaces)
 
-  it.each<[string, Layout, () => Partial<Machine>]>([
+  it.each<[string, Layout, () => Partial<Machine>, RegExp?]>([
     ['with a layer', {}, () => ({})],
     ['below the home, with the temporary folder', { home: '.', tmp: 'tmp' }, () => ({ prefix: AS_USER })],
     [
@@ -132,30 +145,76 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
       'without overlays',
       {},
       () => ({ prefix: [...mounting('mount --bind $HOME $HOME'), ...withoutOverlays(), ...AS_USER] }),
+      /^\S+ can have no overlay .*$/,
     ],
-    ['without namespaces', { home: 'shop/home', tmp: 'shop/tmp' }, () => ({ without: 'unshare' })],
-  ])('are unchanged %s, and each run starts from what `setup` wrote', async (_, layout, machine) => {
+    [
+      'without namespaces',
+      { home: 'shop/home', tmp: 'shop/tmp' },
+      () => ({ without: 'unshare' }),
+      /^there are no namespaces$/,
+    ],
+  ])('are unchanged %s, and each run starts from what `setup` wrote', async (_, layout, machine, why = /^$/) => {
     const { contents, starts, trial, tmpdir } = user(layout)
     const before = contents()
     const { code, output } = await trial(machine(), ...RUN)
     expect(code, output).toBe(0)
     expect(contents()).toEqual(before)
     expect(starts()).toEqual([AFTER_SETUP, AFTER_SETUP])
+    expect(whyCopied(output), output).toMatch(why)
     expect(readdirSync(tmpdir).filter(name => name.startsWith('trial-command'))).toEqual([])
   })
 
-  it.skipIf(process.getuid?.() !== 0)(
-    'can be written in a user namespace although they have another group',
-    async () => {
-      const { cwd, contents, starts, trial } = user()
-      chownSync(join(cwd, 'data'), 0, 4321)
-      chmodSync(join(cwd, 'data'), 0o2775)
-      const before = contents()
-      const { code, output } = await trial({ prefix: AS_USER }, ...RUN)
-      expect(code, output).toBe(0)
-      expect([contents(), starts()]).toEqual([before, [AFTER_SETUP, AFTER_SETUP]])
-    },
-  )
+  it.skipIf(process.getuid?.() !== 0).each<[string, Layout]>([
+    ['on disk', {}],
+    ['in memory', { home: '.', tmp: 'tmp' }],
+  ])('of other owners can be written in a user namespace, and only they are copied, %s', async (_, layout) => {
+    const { cwd, contents, starts, trial } = user(layout)
+    write(cwd, { large: 'a'.repeat(2 ** 24), unwritable: 'a'.repeat(2 ** 24) })
+    for (const [path, uid, mode] of [
+      ['data', 0, 0o2775],
+      ['../shared', 4321, 0o755],
+      ['named', 4321, 0o666],
+      ['obsolete', 4321, 0o666],
+      ['large', 4321, 0o666],
+      ['unwritable', 4321, 0o644],
+    ] as const) {
+      chownSync(join(cwd, path), uid, 4321)
+      chmodSync(join(cwd, path), mode)
+    }
+    const before = contents()
+    const { code, output } = await trial({ prefix: AS_USER }, ...RUN)
+    expect(code, output).toBe(0)
+    expect([contents(), starts()]).toEqual([before, [AFTER_SETUP, AFTER_SETUP]])
+    expect(output.match(/^warning.*/gm)).toEqual([expect.stringContaining('large, are copied (3 files, 16 MiB)')])
+  })
+
+  const TOKEN = experimentToken({ workload: 'a', anomaly: 'never-handled', instances: 1, experiments: [] })
+  it.each([
+    ['run', 64],
+    ['run --feed orders -- ./start', 64],
+    [`replay ${TOKEN}`, 64],
+    ['doctor', 2],
+    ['init --config new.config.ts -- ./start', 64],
+    ['client --producer ./start', 64],
+  ])('are safe without namespaces, because `trial %s` starts nothing unasked', async (line, expected) => {
+    const { contents, starts, trial } = user({ hasSetup: false })
+    const before = contents()
+    const { code, output } = await trial({ without: 'unshare' }, ...line.split(' '))
+    expect([code, starts(), contents()], output).toEqual([expected, [], before])
+    expect(output).toMatch(/your home folder[^]*to enable isolation[^]*TRIAL_ALLOW_UNISOLATED=1/)
+  })
+
+  it('are protected by the copy after the consent, and by namespaces wherever there are any', async () => {
+    const { cwd, contents, starts, trial } = user({ hasSetup: false })
+    const before = contents()
+    const prefix = ['env', 'TRIAL_ALLOW_UNISOLATED=1']
+    const isolated = await trial({ prefix }, 'doctor')
+    expect([isolated.code, contents(), whyCopied(isolated.output)], isolated.output).toEqual([0, before, ''])
+    const isolatedStarts = starts().length
+    const { code, output } = await trial({ prefix, without: 'unshare' }, 'doctor')
+    expect([code, starts().length > isolatedStarts], output).toEqual([0, true])
+    expect([readFileSync(join(cwd, 'state'), 'utf8'), whyCopied(output)]).toEqual(['mine\n', 'there are no namespaces'])
+  })
 
   it('are changed with `isolate: false`, unless --isolate overrides it', async () => {
     const { cwd, contents, trial } = user({ isolate: false })
@@ -174,9 +233,17 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
         .replaceAll('$NAMED', 'named'),
     })
     const before = contents()
-    await trial({ without }, 'client', '--producer', './start', '--faults', 'none')
+    await trial({ without }, 'client', '--producer', './start', '--faults', 'none', '--allow-unisolated')
     const ofClient = starts().length
-    await trial({ without }, 'init', '--config', join(cwd, 'reports/new.config.ts'), '--', './start')
+    await trial(
+      { without },
+      'init',
+      '--allow-unisolated',
+      '--config',
+      join(cwd, 'reports/new.config.ts'),
+      '--',
+      './start',
+    )
     expect([contents(), starts().length > ofClient]).toEqual([before, true])
   })
 

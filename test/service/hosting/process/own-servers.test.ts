@@ -75,18 +75,26 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     ['shop.rds.test', [], 'endpoint = shop.rds.test'],
     ['localhost:8080', [8080], 'payments = http://localhost:8080/charges'],
     ['db.example.test', [], 'sqlalchemy.url = postgresql://app@db.example.test/app'],
-  ])('without namespaces nothing starts if it could reach %s', async (server, decoys, setting) => {
-    const cwd = project(HOST_ONLY)
-    writeFileSync(join(cwd, 'app.ini'), setting)
-    const outcome = await run({ decoys, without: 'unshare' }, cwd)
-    expect(outcome).toMatchObject({ code: 64, reached: [], hasStarted: false, output: expect.stringContaining(server) })
-  })
+  ])(
+    'without namespaces nothing starts if it could reach %s, despite --allow-unisolated',
+    async (server, decoys, setting) => {
+      const cwd = project(HOST_ONLY)
+      writeFileSync(join(cwd, 'app.ini'), setting)
+      const outcome = await run({ decoys, without: 'unshare' }, cwd, '--allow-unisolated')
+      expect(outcome).toMatchObject({
+        code: 64,
+        reached: [],
+        hasStarted: false,
+        output: expect.stringContaining(server),
+      })
+    },
+  )
 
   it('without namespaces, `passThrough` does not open other HTTPS hosts', async () => {
     const cwd = project(HOST_ONLY)
     configure(cwd, { isolate: { passThrough: ['localhost:5672'] } })
     writeFileSync(join(cwd, 'app.ini'), 'payments = https://pay.test/charges')
-    const outcome = await trialOn({ decoys: [], without: 'unshare' }, cwd, 'run')
+    const outcome = await trialOn({ decoys: [], without: 'unshare' }, cwd, 'run', '--allow-unisolated')
     expect(outcome).toMatchObject({ code: 64, output: expect.stringContaining('pay.test:443') })
   })
 
@@ -112,6 +120,21 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     expect(outcome.output).toMatch(/^warning: .*localhost:5432.*localhost:6379/m)
   })
 
+  it.each([
+    [[], [], /a connection to localhost:6379 was refused/],
+    [['--allow-real-servers'], ['localhost:6379'], /can reach your servers/],
+  ])('a client library with the flags %j reaches %j', async (flags, reached, warning) => {
+    const cwd = emptyFolder()
+    writeFileSync(
+      join(cwd, 'main.cjs'),
+      "require('net').connect(6379, 'localhost').on('error', () => {}).end('PING\\r\\n')",
+    )
+    const words = ['client', '--producer', COMMAND.join(' '), '--faults', 'none', ...flags]
+    const outcome = await trialOn({ decoys: LAPTOP }, cwd, ...words)
+    expect([...new Set(outcome.reached)], outcome.output).toEqual(reached)
+    expect(outcome.output).toMatch(warning)
+  })
+
   it.each([undefined, 'unshare'] as const)('`init` migrates no real database (failing tool: %s)', async without => {
     const cwd = emptyFolder()
     mkdirSync(join(cwd, '.venv/bin'), { recursive: true })
@@ -126,7 +149,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
         net.connect(5432, 'localhost', () => { fs.writeFileSync('${started(cwd)}', ''); process.exit() })"`,
     }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text, { mode: 0o755 })
-    const { reached, output } = await trialOn({ decoys: LAPTOP, without }, cwd, 'init')
+    const { reached, output } = await trialOn({ decoys: LAPTOP, without }, cwd, 'init', '--allow-unisolated')
     const config = readFileSync(join(cwd, 'trial.config.ts'), 'utf8')
     expect(reached).toEqual([])
     expect([existsSync(started(cwd)), config.includes('alembic')], output).toEqual([!without, !without])

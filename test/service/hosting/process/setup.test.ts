@@ -140,7 +140,7 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
 
   it('starts nothing without a namespace, even if no server is in sight', async () => {
     const folder = project()
-    const outcome = await trialOn({ decoys: [], without: 'unshare' }, folder, ...ONE)
+    const outcome = await trialOn({ decoys: [], without: 'unshare' }, folder, ...ONE, '--allow-unisolated')
     expect(outcome).toMatchObject({ code: 64, reached: [], output: expect.stringContaining('--allow-real-servers') })
     expect(runsIn(folder)).toBe(0)
   })
@@ -172,7 +172,8 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
     expect(await on('replay', token)).toMatchObject({ code: 64 })
     const replay = await on('replay', token, '--exact', '--allow-real-servers')
     expect(replay, replay.output).toMatchObject({ code: 1, reached: [] })
-    expect(run.output + replay.output).not.toMatch(/^warning/m)
+    for (const { output } of [run, replay])
+      expect(output.match(/^warning.*/gm)).toEqual([expect.stringContaining('run in a copy of')])
     expect(runsIn(folder)).toBe(2)
   })
 

@@ -8,7 +8,6 @@ import type { Conditions } from '../../../../config/conditions.ts'
 import type { Plan } from '../../../../plan/plan.ts'
 import type { Program } from '../../../../service/definition/programs.ts'
 import { INTERRUPTED } from '../../../../base/interrupted.ts'
-import { canIsolate } from '../../../../service/hosting/process/network/choose-network.ts'
 import { realProcesses } from '../../../../service/hosting/process/real-processes.ts'
 import { RUNNER_HOST } from '../../../../service/hosting/workload/experiment-state.ts'
 import { attributeRun } from '../../../../trial/attribution/attribute-findings.ts'
@@ -20,6 +19,7 @@ import { checkLibrary } from '../check-library.ts'
 import { type ConsumerCall, ROLES } from '../verifiable-protocol.ts'
 import { LibraryCluster, type LibraryPoint } from './library-cluster.ts'
 import { type ExperimentLimits, type LibraryExperiment, RunningExperiment } from './library-experiment.ts'
+import type { LibraryNetwork } from './library-network.ts'
 import { libraryPlan } from './library-plan.ts'
 import { watchProgress } from './progress.ts'
 import { GRACE_MS, LIBRARY_DEFINITION, libraryWorkload } from '../library-workload.ts'
@@ -27,7 +27,7 @@ import type { RunOutcome } from '../reported.ts'
 import { prefixFlags, readLine } from '../verifiable-protocol.ts'
 import { coded, type UnknownReason } from '../../../../../checkers/verdict.ts'
 
-export interface LibraryRunOptions extends ExperimentLimits {
+export interface LibraryRunOptions extends ExperimentLimits, LibraryNetwork {
   readonly programs: readonly Program[]
   readonly seed: string
   readonly metadata?: MetadataMode | undefined
@@ -72,7 +72,7 @@ const SHOWN_LINES = 8
 
 /** @throws INTERRUPTED, or TrialError('config') for a command that cannot be started */
 export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun> {
-  const { programs, seed, metadata, conditions, signal } = options
+  const { programs, seed, metadata, conditions, signal, network, protection } = options
   const empty = libraryPlan(programs, seed, metadata, conditions)
   const cluster = new LibraryCluster(programs)
   const plan = { ...empty, served: { ...empty.served!, inputs: cluster.inputs } }
@@ -83,8 +83,8 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
       programs,
       folder: process.cwd(),
       brokers: brokersOf(plan.cluster),
-      network: { kind: 'open', heldPorts: [], bareHosts: new Map() },
-      protection: (await canIsolate()) ? 'layer' : 'copy',
+      network,
+      protection,
       argumentsOf: program => (program === 'producer' ? prefixFlags(++producers) : []),
       isChecked: line => readLine(line) !== undefined,
     },
@@ -103,7 +103,8 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
     } finally {
       signal?.removeEventListener('abort', interrupt)
       cluster.end()
-      await real.close()
+      for (const { host, port = 'PORT' } of (await real.close()).refused)
+        network.warn(`a connection to ${host}:${port} was refused. To reach real servers, add --allow-real-servers`)
     }
   }
   const mechanisms = new MechanismRecorder()

@@ -1,6 +1,6 @@
 /**
  * Decides, before any real process starts, whether a service runs in isolated network namespaces. Without isolation it
- * looks for the user's own servers that the service could reach, and warns of them or refuses to start.
+ * needs the user's consent, looks for their servers that the service could reach, and warns of them or refuses to start.
  */
 import type { NetworkKind } from '../../../../plan/sweep/sweep.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
@@ -11,6 +11,7 @@ import { includesAddress, isIsolated, passThroughOf } from '../../../definition/
 import type { Program } from '../../../definition/programs.ts'
 import { Launch } from '../launch.ts'
 import { BareHosts, NO_HOST } from './bare-hosts.ts'
+import { requireConsent, setupRefusal, unisolatedWarning } from './consent.ts'
 import { accessWarnings } from './database-access.ts'
 import { namespaces } from './isolated-network.ts'
 import { namedServers } from './named-servers.ts'
@@ -27,13 +28,15 @@ export interface NetworkChoice {
   readonly heldPorts: readonly number[]
   /** The replacements for host variables, by the name of the program. */
   readonly bareHosts: ReadonlyMap<string, BareHosts>
+  /** Tells the user what shows only when the first processes start, such as a copy of the project. */
+  readonly warn: (sentence: string) => void
 }
 
 interface Service {
   readonly definition: ServiceDefinition
   readonly programs: readonly Program[]
   readonly folder: string
-  readonly setup?: { allow(switches: Switches): void } | undefined
+  readonly setup?: { allow(switches: Switches, warn: (sentence: string) => void): void } | undefined
 }
 
 /** This error says that nothing was started, because the service could reach these real servers. */
@@ -54,19 +57,23 @@ const listed = (all: readonly string[]): string =>
 
 export const canIsolate = async (): Promise<boolean> => (await namespaces().support()).isAvailable
 
-/** @throws RealServersError */
+/** @throws TrialError('config') if the service would be less protected than the user has allowed */
 export async function chooseNetwork(
   service: Service,
   switches: Switches,
   warn: (sentence: string) => void,
 ): Promise<NetworkChoice> {
   const { definition } = service
-  service.setup?.allow(switches)
+  service.setup?.allow(switches, warn)
   const support = isIsolated(definition, switches) ? await namespaces().support() : undefined
   if (support?.isAvailable === true) {
     if (!support.acceptsAnyPort)
       warn('without a working `nft` (package nftables), only the usual ports and the listed `ports` lead to the trial')
-    return { kind: 'isolated', heldPorts: [], bareHosts: new Map() }
+    return { kind: 'isolated', heldPorts: [], bareHosts: new Map(), warn }
+  }
+  if (support !== undefined) {
+    if (service.setup !== undefined && switches.allowRealServers !== true) throw setupRefusal(definition.name, support)
+    await requireConsent(`service '${definition.name}'`, switches)
   }
   const { named, local, bareHosts, withheld, isAllowed, redirectedHosts, sockets } = await inspect(service)
   if (support === undefined) {
@@ -74,7 +81,7 @@ export async function chooseNetwork(
     const reached = servers.length === 0 ? 'any server' : `your servers at ${listed(servers)}`
     warn(`with \`isolate: false\`, its processes are not isolated, and can change your files and reach ${reached}`)
   } else {
-    warn(`its processes are not isolated, because ${support.reason}. To enable isolation, ${support.remedy}`)
+    warn(unisolatedWarning(support))
     const servers = [
       ...local.map(localServerText),
       ...(await remoteServers(named, { redirectedHosts, trustsPublicRoots: passThroughOf(definition).length > 0 })).map(
@@ -92,9 +99,9 @@ export async function chooseNetwork(
         `${NO_HOST}. If the service needs one, give the port in \`env\`, and read it in each file that reads the host`,
     )
   if (support === undefined)
-    return { kind: 'open', reachesServers: local.length + sockets.length > 0, heldPorts: [], bareHosts }
+    return { kind: 'open', reachesServers: local.length + sockets.length > 0, heldPorts: [], bareHosts, warn }
   const isFree = (port: number): boolean => !isAllowed('localhost', port) && !local.some(one => one.port === port)
-  return { kind: 'fallback', heldPorts: [...DEFAULT_PORTS.keys()].filter(isFree), bareHosts }
+  return { kind: 'fallback', heldPorts: [...DEFAULT_PORTS.keys()].filter(isFree), bareHosts, warn }
 }
 
 async function inspect({ definition, programs, folder }: Service) {
