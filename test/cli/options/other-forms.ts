@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import tokens from '../../released/ccbae3c2/tokens.json' with { type: 'json' }
 import { type Comparison, each, type Form } from './form.ts'
 import { CONFIG_ACTS, NO_REPORT_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
-import { SMALL } from './run-forms.ts'
+import { consented, SMALL } from './run-forms.ts'
 
 const RUN = 'in/runs/unseen'
 const CONFIG = '--config other.mjs'
@@ -229,7 +229,7 @@ export const TOOL_FORMS: readonly Form[] = [
         },
       ],
     ],
-    warns: '--allow-real-servers',
+    warns: '--allow-unisolated --allow-real-servers',
     nightly: [
       ['init --config new.mjs -- node in/note.cjs tried', { '--no-try': /^file noted/m }],
       ['init --no-try --config new.mjs -- node in/note.cjs', { '--metadata zookeeper': /^file new.mjs .*zookeeper/m }],
@@ -254,6 +254,7 @@ export const TOOL_FORMS: readonly Form[] = [
       ['doctor simulated', { '--json': /"stages"/, '--out logs': /^file logs\//m }],
       ['doctor simulated', CONFIG_ACTS],
       ['doctor simulated', { '--metadata zookeeper': /zookeeper/i }],
+      consented(`${DOCTOR_OF_PROCESS} --isolate`),
       [DOCTOR_OF_PROCESS, { '--isolate': /are not isolated/ }],
       // Without programs on the PATH, isolation is not available.
       [

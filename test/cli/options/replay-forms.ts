@@ -2,11 +2,13 @@
 import { deflateRawSync } from 'node:zlib'
 import type { ExperimentFault } from '../../../src/plan/sweep/fault-catalogue.ts'
 import { libraryToken } from '../../../src/campaign/subjects/client/live/library-token.ts'
+import { CONSENT_FLAGS } from '../../../src/cli/isolation-flags.ts'
 import { experimentToken } from '../../../src/stored/tokens/experiment-token.ts'
 import tokens from '../../released/ccbae3c2/tokens.json' with { type: 'json' }
 import type { Form, NightlyComparison } from './form.ts'
 import { CLUSTER_BUG_ACTS, CONFIG_ACTS, NO_REPORT_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
-import { CONDITIONS, GENERATING, ISOLATION, PLAN_EFFECTS, SCENARIO, SERVICE, SMALL, VARIANT } from './run-forms.ts'
+import { CONDITIONS, consented, GENERATING, ISOLATION, PLAN_EFFECTS } from './run-forms.ts'
+import { SCENARIO, SERVICE, SMALL, VARIANT } from './run-forms.ts'
 
 const OF_SEEDS = `${GENERATING} ${SCENARIO} ${CONDITIONS}
   --faults crash --metadata zookeeper --derived d1 --input a --workload own`
@@ -43,6 +45,9 @@ const DERIVED = `d1${deflateRawSync('{"options":{"chaosMs":700}}').toString('bas
 /** With this config every check passes, and the service commits last. */
 const CHANGED = '--config in/changed.mjs --no-report'
 const CLUSTER_BUG = `replay abc --workload own --defect KAFKA-13790 --faults crash --brokers 3 ${CHANGED}`
+
+const consents = (line: string): NightlyComparison[] =>
+  CONSENT_FLAGS.map(flag => consented(`${line} --producer '/bin/sh -c :'`, flag))
 
 const comparesRuns = (line: string): NightlyComparison => [
   `${line} --what-if 0`,
@@ -130,6 +135,7 @@ export const REPLAY_FORMS: readonly Form[] = [
     nightly: [
       ...reports(`replay ${processToken('kill')}`),
       [`replay ${processToken('crash')} --no-report`, CLUSTER_BUG_ACTS, { preload: 'defect.cjs' }],
+      consented(`${IN_NAMESPACE} --isolate`),
       [IN_NAMESPACE, { '--isolate': /are not isolated/ }],
       // Without programs on the PATH, isolation is not available.
       [
@@ -146,9 +152,10 @@ export const REPLAY_FORMS: readonly Form[] = [
       [`replay ${tokens.client} ${BRIEF}`, PROGRAMS_ACT],
       [`replay ${tokens.client}`, CONSUMER_ACTS],
     ],
-    warns: ISOLATION,
+    warns: '--isolate',
     refuses: `${OF_SEEDS} ${OF_PLANS} ${SERVICE}`,
     nightly: [
+      ...consents(`replay ${tokens.client}`),
       ...waits(`replay ${DELAY}`),
       ...reports(`replay ${tokens.client} ${LOSING}`),
       [
@@ -175,6 +182,7 @@ export const REPLAY_FORMS: readonly Form[] = [
     ],
     warns: '--config other.mjs',
     nightly: [
+      ...consents('client'),
       ...waits('client --seed a --faults delay'),
       ...limits('client --seed a --faults cut'),
       [
@@ -199,6 +207,7 @@ export const REPLAY_FORMS: readonly Form[] = [
     ],
     warns: '--config other.mjs --faults cut --conditions none --calls all --random 1 --seed b --metadata zookeeper',
     nightly: [
+      ...consents(`client ${tokens.client}`),
       ...waits(`client ${DELAY}`),
       ...limits(`client ${clientToken('cut', 'before Produce', 'after Produce')}`),
     ],

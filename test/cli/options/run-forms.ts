@@ -74,8 +74,11 @@ const OF_PROCESSES = `--isolate ${SCENARIO} ${CONDITIONS} --rounds 2 --no-shrink
 const isolated = (subject: string): Comparison[] =>
   each(`run --seed a --print-config --isolate ${subject}`, '--allow-real-servers')
 /** Without programs on the PATH, isolation is not available. */
-export const NO_NAMESPACES = { env: { PATH: '{project}', TRIAL_ALLOW_UNISOLATED: '0' } }
-export const CONSENT_ACTS = { '--allow-unisolated': /was not started, because without isolation it could change/ }
+export const consented = (line: string, flag = '--allow-unisolated'): NightlyComparison => [
+  line,
+  { [flag]: /was not started, because without isolation it could change/ },
+  { env: { PATH: '{project}', TRIAL_ALLOW_UNISOLATED: '0' } },
+]
 const varied = (subject: string): Comparison[] => [
   [`run --print-config --config in/varied.mjs ${subject}`, { [VARIANT]: /"variant": "large-amounts"/ }],
 ]
@@ -130,6 +133,7 @@ export const RUN_FORMS: readonly Form[] = [
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} ${SERVICE}`,
     nightly: [
       watched('copier --config in/brief.mjs'),
+      consented('run copier --config in/brief.mjs --faults none'),
       [
         "run copier --config in/generated.mjs --seed a --scenario 'kill before Produce invoices' " +
           '--no-report --shrink-budget 0 --progress counter',
@@ -165,6 +169,7 @@ export const RUN_FORMS: readonly Form[] = [
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} --resume`,
     nightly: [
       watched('-- node -e 0'),
+      consented('run --faults none -- /bin/sh -c :'),
       [
         `${ONE_INSTANCE} --faults none ${CONDITIONS} -- node in/surroundings.cjs`,
         { '--writes mauve': /^file noted.*mauve/m, '--postgres': /^file noted.*postgres\w*:\/\//m },
@@ -187,6 +192,7 @@ export const RUN_FORMS: readonly Form[] = [
     refuses: `${NOT_FOR_PROCESSES} ${SERVICE}`,
     nightly: [
       watched('simulated copier --seeds 0 --config in/brief.mjs'),
+      consented(`${BOTH} --config in/brief.mjs`),
       [BOTH, { ...REPORTING, ...RESUME_ACTS }],
       [BOTH, { '--print-config': /"baseSeed"/ }],
     ],

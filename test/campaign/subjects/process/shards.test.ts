@@ -81,7 +81,7 @@ it.each([
 
 it('a shard that has only optional points is valid even if no fault fires', () => {
   const points = [...write('c', true), ...POINTS]
-  const options = { faults: ['kill'], seed: 'a', switches: {} } as const
+  const options = { faults: ['kill'], seed: 'a', switches: { allowUnisolated: true } } as const
   const shard = { index: 0, of: 1_000 }
   const scheduler = new Scheduler<Experiment>({ name: 'a', capabilities: [], async run() {} }, { shard })
   const planned = new PlannedSweep(scheduler, points, planSweep(points, options))

@@ -116,7 +116,13 @@ it.each<[string, boolean, object, object]>([
 
 /** Runs a whole sweep whose first run is given. Its program is missing in all later runs. */
 async function verdictAfter(first: ProcessRun, options: object, timeMs = 0) {
-  const subject = new ProcessSubject(workload, { seed: 'a', faults: [], jobs: 1, switches: {}, ...options })
+  const subject = new ProcessSubject(workload, {
+    seed: 'a',
+    faults: [],
+    jobs: 1,
+    switches: { allowUnisolated: true },
+    ...options,
+  })
   const points = [{ name: KILL[0].point, protocol: 'kafka', kind: 'write' }]
   const baseline = {
     points,
@@ -181,7 +187,7 @@ it('a sweep is unknown while an earlier failure of its service has not been repl
 })
 
 it('a sweep starts no process if the replay of an earlier failure has used up the time', async () => {
-  const options = { seed: 'a', faults: [], jobs: 1, switches: {}, unreplayed: ['a'] }
+  const options = { seed: 'a', faults: [], jobs: 1, switches: { allowUnisolated: true }, unreplayed: ['a'] }
   const subject = new ProcessSubject(workload, options)
   vi.spyOn(subject.runner, 'start').mockRejectedValue(new Error('started'))
   expect(await runSubjects([subject], { timeMs: 1 })).toMatchObject([{ verdict: 'unknown', reasonCode: 'ended-early' }])

@@ -44,7 +44,13 @@ it.each<[string, string, object]>([
   ['valid invalid', 'unchanged faster unchanged', {}],
   ['valid valid', 'unchanged unchanged unchanged', TOKEN],
 ])('a sweep whose runs are %s uses these commands: %s (%#)', async (verdicts, expected, options) => {
-  const subject = new ProcessSubject(workload, { seed: 'a', faults: ['kill'], jobs: 1, switches: {}, ...options })
+  const subject = new ProcessSubject(workload, {
+    seed: 'a',
+    faults: ['kill'],
+    jobs: 1,
+    switches: { allowUnisolated: true },
+    ...options,
+  })
   const { runner } = subject
   const waiting = verdicts.split(' ')
   const commands = [] as string[]
