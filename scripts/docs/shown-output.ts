@@ -8,7 +8,7 @@ const GAP = '…'
 
 /** What may differ between two runs, or with the plans that a seed generates. Everything else must be equal. */
 const MASKS: readonly (readonly [RegExp, string])[] = [
-  [/\b(?:t5|[cr]\d-)(?:[\w-]{6,}|…)/g, 'TOKEN'],
+  [/\b(?:t[56]|[cr]\d-)(?:[\w-]{6,}|…)/g, 'TOKEN'],
   [/\b[\da-z]+_s\d(?:\w+|…)/g, 'ID'],
   [/\b(build|seed) (?=[a-z]*\d)\w+/g, '$1 ID'],
   [/(?:\b\d+(?:\.\d+)? ?(?:ms|s|min|h)\b ?)+/g, 'TIME '],
@@ -104,7 +104,7 @@ function mostLike(shown: string, real: readonly string[], from: number): number 
 
 /** The token of a plan has hundreds of characters, and a page has no use for them. */
 function withShortToken(line: string): string {
-  const start = line.length > MAX_COLUMNS ? /^.*?\bt5\w{10}(?=\w{30})/.exec(line) : null
+  const start = line.length > MAX_COLUMNS ? /^.*?\bt[56]\w{10}(?=\w{30})/.exec(line) : null
   return start === null ? line.trimEnd() : start[0] + GAP
 }
 

@@ -15,6 +15,6 @@ it('finds the orders that a careless consumer loses, and replays the loss', asyn
     faultRate: 'high',
   }).catch((error: unknown) => error)
   expect(String(failure)).toContain('lost-order')
-  const [token] = /\bt5\w{40,}/.exec(String(failure)) ?? []
+  const [token] = /\bt6\w{40,}/.exec(String(failure)) ?? []
   expect((await replayToken(token!, { expect: 'lost-order', workloads: [careless] })).verdict).toBe('invalid')
 }, 300_000)

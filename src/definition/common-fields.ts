@@ -89,6 +89,7 @@ export const COMMON_FIELDS = {
   check: callback('`check` is a function of the finished trial'),
   requires: z.array(z.enum(guarantees), `a list of: ${guarantees.join(', ')}`),
   allowed: texts("a list of anomalies, such as ['handled-twice']"),
+  harmless: texts("a list of variables, settings and files, such as ['REGION', 'accounts.json']"),
   checkers: z.array(
     checkedByUse,
     "a list such as ['list-append', { name: 'linearizable', model: 'register' }, { name: 'mine', check }]",

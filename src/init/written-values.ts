@@ -47,7 +47,8 @@ export class WrittenValues {
    * @param open the values, by name, that may be written unchanged
    */
   constructor(given: readonly SettingValue[], open: ReadonlyMap<string, string> = new Map()) {
-    for (const setting of given) for (const secret of secretsIn(setting)) addSecret(setting.name, secret)
+    for (const setting of given)
+      for (const value of secretsIn(setting)) addSecret({ name: setting.name, value, source: 'definition:' })
     this.#given = given
     this.#open = open
     this.#credentials = given

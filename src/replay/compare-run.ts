@@ -8,6 +8,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import { areGlobalsRegistered } from '../../workloads/user/globals/replace-globals.ts'
 import type { Plan } from '../plan/plan.ts'
+import { THIS_PLATFORM } from '../stored/platform.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { notesOf } from '../trial/users/notes.ts'
@@ -21,6 +22,8 @@ export type Likeness =
   | 'other-build'
   /** The user's code, or data that it reads, has changed since the recording. */
   | 'other-code'
+  /** The run was recorded on another platform or version of Node, whose `Math` the user's code may show. */
+  | 'other-platform'
   /** The same build gave different digests. */
   | 'diverged'
   /** Two runs of the same code gave different results. */
@@ -51,12 +54,14 @@ export async function whereToLook(plan: Plan, workload: Workload): Promise<strin
 /** `first` is the result of the first run of the plan. */
 export async function compareRun(expected: Reproduction, first: TrialResult): Promise<Likeness> {
   const { plan, workload, sameBuild, checkers } = expected
+  if (expected.lacksDigests === true) return 'same'
   const matches = expected.matchesEvents(first.digests) && expected.matchesHistory(first.digests)
   if (matches) return sameBuild === false ? 'other-build' : 'same'
   if (isShipped(workload)) return sameBuild === true ? 'diverged' : 'other-build'
   const second = await runTrial(plan, workload, checkers && { checkers })
   if (outcomeOf(first) !== outcomeOf(second)) return 'unsteady'
-  return sameBuild === true ? 'other-code' : 'other-build'
+  if (sameBuild !== true) return 'other-build'
+  return (expected.platform ?? THIS_PLATFORM) === THIS_PLATFORM ? 'other-code' : 'other-platform'
 }
 
 /** The parts of a result that two runs of a plan must share, including findings of the user's own checks. */

@@ -5,7 +5,7 @@
  */
 import { closingLines, field } from '../../reports/text/cause-lines.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { masked } from '../base/secrets/secrets.ts'
+import { maskedSentences } from '../base/secrets/secrets.ts'
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import type { SeededFailure } from './run-store/report-failure.ts'
 import { labelledTitle } from './user-code.ts'
@@ -23,7 +23,7 @@ export function earlyLines(
 
   willShrink = false,
 ): string {
-  const title = masked(labelledTitle(finding, plan, asUserWorkload(workload)?.userCode)).replace(/\s+/g, ' ')
+  const title = maskedSentences(labelledTitle(finding, plan, asUserWorkload(workload)?.userCode)).replace(/\s+/g, ' ')
   const shown = shortened(title, LONGEST_TITLE)
   return [
     `found ${finding.anomaly} in ${workload.name}, seed ${seedOf({ ...plan, origin })}: ${shown}`,

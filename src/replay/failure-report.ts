@@ -26,6 +26,7 @@ import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
 import { applyConditions } from '../plan/conditions/apply-conditions.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
+import { explainMasks } from '../service/hosting/secrets/explain-masks.ts'
 import { ColumnarTrace } from '../simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import type { Timeline } from '../../reports/trace/timeline/timeline.ts'
@@ -262,7 +263,8 @@ export function describeRun(
     reproduce: reproduceSection(request, home, finding),
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
-  return { ...run, model: withUserCode(withRepetition(withClocks(report, run), request), run), ...passedOn(request) }
+  const model = withUserCode(withRepetition(withClocks(report, run), request), run)
+  return { ...run, model: withMaskSources(model, plan), ...passedOn(request) }
 }
 
 function reproduceSection({ plan, token, file, origin }: ReportRequest, home: Home, finding: Finding | undefined) {
@@ -281,6 +283,14 @@ const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRu
   ...model,
   verdict: { ...model.verdict, ...(subject && neededClocks(plan, result, subject.anomaly)) },
 })
+
+function withMaskSources(model: ReportModel, plan: Plan): ReportModel {
+  const { verdict } = model
+  const added = explainMasks(verdict, plan)
+  return added.length === 0
+    ? model
+    : { ...model, verdict: { ...verdict, warnings: [...(verdict.warnings ?? []), ...added] } }
+}
 
 function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): ReportModel {
   const { subject, result, userCode } = run

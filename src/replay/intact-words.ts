@@ -11,7 +11,7 @@ import { hasValidChecksum } from '../stored/tokens/letters.ts'
 /** A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`. */
 const WORD = /([rc]\d-[\w-]{16,}|\w+)([\s\\]+(?=\w))?/g
 /** A token or a portable seed may begin like this. */
-const BEGINNING = /^(?:t5[\da-zA-Z]*|[\da-z]{1,16}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
+const BEGINNING = /^(?:t[56][\da-zA-Z]*|[\da-z]{1,16}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
 
 /** Does not decode the seed, because every command loads this module, and the decoder needs the generator. */
 function isIntactSeed(word: string): boolean {

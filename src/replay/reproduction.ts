@@ -14,6 +14,7 @@ import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../stored/tokens/token.ts'
 import { isExperimentToken, isLibraryToken, isShortId, isToken } from '../base/names/token-form.ts'
 import { buildId } from '../stored/build-id.ts'
+import { withValues } from '../service/hosting/secrets/secret-references.ts'
 import { bindFeeds } from '../trial/input/bind-feeds.ts'
 import { type PlanFile, readPlanFile } from '../stored/plans/plan-file.ts'
 import { type Release, releaseOfBuild } from '../stored/migrations/releases.ts'
@@ -45,6 +46,10 @@ export interface Reproduction {
   isReported?(anomaly: string): boolean
   /** True when this build made the token or the plan file. Absent for a plan file without digests to compare. */
   readonly sameBuild?: boolean
+  /** A token that refers to secrets has no digests of its run. */
+  readonly lacksDigests?: boolean
+  /** The platform and the version of Node that made the token or the plan file, if it names them. */
+  readonly platform?: string | undefined
   /** The release that made the token or the plan file, if any did. */
   readonly release: Release | undefined
   /** The expected digest after every 1 024 events, with which a replay finds where it differs. */
@@ -80,11 +85,16 @@ export function workloadNamed(name: string, workloads: readonly Workload[]): Wor
 export async function findReproduction(input: string, workloads: readonly Workload[]): Promise<Reproduction> {
   const named = ({ workload, variant }: Plan): Workload =>
     inVariant(workloadNamed(workload, [...workloads, ...REPLAYED_WORKLOADS]), variant)
-  const bound = (plan: Plan) => ({ plan: bindFeeds(plan, named(plan)), workload: named(plan) })
+  const bound = (stored: Plan) => {
+    const workload = named(stored)
+    const operations = withValues(stored.workload, stored.operations)
+    const hasSecrets = operations !== stored.operations
+    return { hasSecrets, plan: bindFeeds(hasSecrets ? { ...stored, operations } : stored, workload), workload }
+  }
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
     const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)
-    const { token, plan } = resolved
-    return { ...resolved, name: token, ...bound(plan), sameBuild: isOfThisBuild }
+    const { hasSecrets, ...found } = bound(resolved.plan)
+    return { ...resolved, name: resolved.token, ...found, sameBuild: isOfThisBuild, lacksDigests: hasSecrets }
   }
   if ((isExperimentToken(input) || isLibraryToken(input)) && !existsSync(input))
     throw new TrialError(
@@ -104,18 +114,21 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     throw new TrialError(
       'input',
       `'${input}' is neither a token nor a file, nor a seed that ran here`,
-      'give the whole seed, with the part that begins with _s, or the token, which begins with t5 or t3-, or a ' +
+      'give the whole seed, with the part that begins with _s, or the token, which begins with t6, t5 or t3-, or a ' +
         '.trial.json file; a short seed needs --out, or the whole `trial replay` command that was printed with it',
     )
-  const { plan, digests, checkpoints, build, realKafka, anomaly, anomalyBits, unfired, experiment } = readPlanFile(path)
+  const file = readPlanFile(path)
+  const { digests, checkpoints, build, platform, realKafka, anomaly, anomalyBits, unfired, experiment } = file
   if (realKafka?.address !== undefined)
     throw new TrialError(
       'input',
       `'${input}' ran on a running cluster, so it cannot be repeated`,
       `its report has the \`trial check\` command for its history`,
     )
+  const { plan, workload } = bound(file.plan)
   return {
     name: input,
+    platform,
     file: path,
     release: releaseOfBuild(build),
     realKafka,
@@ -123,7 +136,8 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     experiment,
     ...(anomaly !== undefined && { isReported: other => other === anomaly, anomalyBits: witnessBitsOf(anomaly) }),
     ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),
-    ...bound(plan),
+    plan,
+    workload,
     ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),
     ...(checkpoints === undefined ? {} : { checkpoints }),
     matchesEvents: other => digests === undefined || other.events === digests.events,

@@ -116,7 +116,7 @@ describe('a row', () => {
   it('is witnessed by a small counterexample with a token', NIGHTLY, async () => {
     const { verdict, witness, totals } = await outcomeOf(row('acks-0'), { isFresh: true })
     expect(verdict).toBe('witnessed')
-    expect(witness!.token).toMatch(/^t5/)
+    expect(witness!.token).toMatch(/^t6/)
     expect(witness!.finding).toMatchObject({ anomaly: 'unconfirmed-loss', status: 'allowed' })
     expect(witness!.after.operations).toBeLessThan(witness!.before.operations)
     expect(witness!.executions).toBeGreaterThan(0)

@@ -83,7 +83,7 @@ describe('a full disk', () => {
     expect([fine.code, doomed.code]).toEqual([74, 1])
     expect(fine.stdout).toMatch(/\n1 trial: 1 valid/)
     expect(doomed.stdout).toMatch(
-      /\nFAIL doom {2}It had to be\.[\s\S]*replay {2}\S.* replay t5[\s\S]*\n1 trial: 0 valid, 1 invalid/,
+      /\nFAIL doom {2}It had to be\.[\s\S]*replay {2}\S.* replay t6[\s\S]*\n1 trial: 0 valid, 1 invalid/,
     )
     const unwritten = ({ stderr }: Outcome): string[] =>
       [...stderr.matchAll(/(?<!next run: )cannot write '(\w+)[^']*': EFBIG/g)].map(match => match[1]!)

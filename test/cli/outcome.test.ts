@@ -80,7 +80,7 @@ describe('the reporters', () => {
 
   it('mask secrets and escape the text of users', () => {
     onTestFinished(forgetSecrets)
-    addSecret('PASSWORD', 'xq7_Z<k9*w2')
+    addSecret({ name: 'PASSWORD', value: 'xq7_Z<k9*w2', source: 'environment' })
     const text = 'xq7_Z<k9*w2 \u001b[31m <b>|\n::error title=no::x'
     const one = { name: text, status: 'invalid', anomaly: text, message: text, details: text } as const
     const { reports } = deliver({ summary: text, warnings: [text], cases: [one] })

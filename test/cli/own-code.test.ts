@@ -2,6 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { decodeToken } from '../../src/stored/tokens/decode-token.ts'
+import { encodeToken } from '../../src/stored/tokens/token.ts'
 import { LONG } from '../long.ts'
 import { emptyFolder, type Outcome, removeFolders, trials } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
@@ -17,7 +19,7 @@ describe('a plan that a wrong client failed', LONG, () => {
     for (const [name, word] of Object.entries(words)) writeFileSync(join(cwd, `${name}.config.ts`), speakerConfig(word))
     const args = ['run', 'speaker', '--config', 'wrong.config.ts', ...QUICK, '--no-shrink', '--reporter', 'line']
     const [run] = await trials([{ cwd, args }])
-    const token = /t5\w{40,}/.exec(run!.stdout)?.[0] ?? run!.stdout
+    const token = /t6\w{40,}/.exec(run!.stdout)?.[0] ?? run!.stdout
     const replay = ['wrong', 'fixed', 'random'].map(name => [
       'replay',
       token,
@@ -25,11 +27,15 @@ describe('a plan that a wrong client failed', LONG, () => {
       `${name}.config.ts`,
       '--no-report',
     ])
+    const elsewhere = encodeToken({ ...decodeToken(token), platformBits: (18 << 8) | 0x32 })
     const corpus = ['fixed', 'random'].map(name => ['corpus', 'run', '--config', `${name}.config.ts`])
     outcomes = await trials(
-      [...replay, ['corpus', 'add', token, '--dir', 'test/corpus', '--config', 'wrong.config.ts'], ...corpus].map(
-        args => ({ cwd, args }),
-      ),
+      [
+        ...replay,
+        ['corpus', 'add', token, '--dir', 'test/corpus', '--config', 'wrong.config.ts'],
+        ...corpus,
+        ['replay', elsewhere, '--config', 'fixed.config.ts', '--no-report'],
+      ].map(args => ({ cwd, args })),
     )
   })
 
@@ -45,6 +51,12 @@ describe('a plan that a wrong client failed', LONG, () => {
       code: 0,
       stdout: expect.stringMatching(/^PASS speaker\n[^]*your code has changed/),
     })
+  })
+
+  it('names the platform of the token if that is another, and does not blame the code', () => {
+    const { stdout } = outcomes.at(-1)!
+    expect(stdout).toContain('Node 18 on win32 (arm64)')
+    expect(stdout).not.toContain('your code has changed')
   })
 
   it('recommends the whole campaign only after the fix, with a command that runs', async () => {

@@ -66,7 +66,7 @@ describe('in a project', LONG, () => {
   })
 
   it("a failure of the user's own workload is seen again by its command", async () => {
-    expect(command(found)).toMatch(/^npx trial replay t5\w{40,} --config 'my configs\/speaker\.ts'$/)
+    expect(command(found)).toMatch(/^npx trial replay t6\w{40,} --config 'my configs\/speaker\.ts'$/)
     expect(report.reproduce.command).toBe(command(found))
     expect(await paste(cwd, `${command(found)} --no-report`)).toMatchObject({
       code: 1,
@@ -89,7 +89,7 @@ describe('in a project', LONG, () => {
       cwd,
       `npx trial shrink '${plan}' --config '${config}' --shrink-budget 3 --out 'more runs'`,
     )
-    expect(command(shrunk)).toMatch(/^npx trial replay t5\w{40,} --config 'my configs\/speaker\.ts'$/)
+    expect(command(shrunk)).toMatch(/^npx trial replay t6\w{40,} --config 'my configs\/speaker\.ts'$/)
     expect(await paste(cwd, `${command(shrunk)} --no-report`)).toMatchObject({
       code: 1,
       stdout: expect.stringContaining('FAIL wrong-word'),
@@ -189,7 +189,7 @@ describe('in a clone', () => {
     copyFileSync(join(ROOT, 'test/corpus/kafka-20031-producer-id-twice.trial.json'), join(cwd, "it's lost.trial.json"))
     const first = await trial(cwd, 'replay', "it's lost.trial.json", '--out', '../runs')
     expect(first).toMatchObject({ code: 1, stdout: expect.stringContaining('FAIL lost-write') })
-    expect(command(first)).toMatch(/^node \S+\.js replay t5\w{40,}$/)
+    expect(command(first)).toMatch(/^node \S+\.js replay t6\w{40,}$/)
     expect(await paste(emptyFolder(), command(first))).toMatchObject({
       code: 1,
       stdout: expect.stringContaining('FAIL lost-write'),

@@ -34,7 +34,7 @@ it.each([
   "process.env.CLIENT_SECRET ?? 's3cr3t'",
   "new Pool({ connectionString: 'postgres://u:s3cr3t@db/shop' })",
 ])('masks the secret in %s', line => {
-  addSecret('KEY', 's3cr3t-of-env')
+  addSecret({ name: 'KEY', value: 's3cr3t-of-env', source: 'environment' })
   const shown = codeExcerpts(['a.ts:1'], () => line)['a.ts']![1]!
   expect(shown).not.toContain('s3cr3t')
   expect(shown).toMatch(/\*\*\*|\[KEY\]/)

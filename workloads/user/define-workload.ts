@@ -6,6 +6,8 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { Task } from '../../src/base/task.ts'
+import { secretsFromEnvironment } from '../../src/base/secrets/environment.ts'
+import { addSecret, declareHarmless } from '../../src/base/secrets/secrets.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
@@ -36,7 +38,7 @@ import { userResult } from './user-result.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import type { PipelineChecker } from './scripts/pipeline-checker.ts'
-import { callingFolder } from './scripts/user-place.ts'
+import { callingFile, folderOfFile } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
 import type { Outside } from '../outside.ts'
 import {
@@ -155,6 +157,8 @@ export interface WorkloadDefinition {
    * @default []
    */
   readonly allowed?: readonly string[]
+  /** Variables whose values are no secrets, and so are not masked. */
+  readonly harmless?: readonly string[]
 }
 
 /**
@@ -193,7 +197,10 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
   const warnings = checkDefinition(definition)
   const { name } = definition
   const checksOperations = operationCheckers(definition.checkers).length > 0
-  const surroundings = { feeders: feedersOf(definition), folder: callingFolder(), checksOperations }
+  const file = callingFile()
+  const surroundings = { feeders: feedersOf(definition), folder: folderOfFile(file), checksOperations }
+  declareHarmless(definition.harmless ?? [], surroundings.folder)
+  for (const secret of secretsFromEnvironment(definition, file)) addSecret(secret)
   const given = givenOf(definition, surroundings.folder)
   // Workers on other machines compare definitions, and so also what the files of the cluster say.
   const withCluster = { ...definition, described: given.cluster }

@@ -12,7 +12,7 @@ export const isToken = (name: string): boolean => isDashedToken(name) || LONG_WO
 export const isShortId = (name: string): boolean => /^[trc]\d[\da-zA-Z]{10}(?:-[\w-]+)?$/.test(name)
 
 /** It holds no plan, but the experiments that a service with a `command` is to run again. */
-export const isExperimentToken = (name: string): boolean => /^r[1-5]-[\w-]+$/.test(name)
+export const isExperimentToken = (name: string): boolean => /^r[1-6]-[\w-]+$/.test(name)
 
 /** It holds the experiments that `trial client` is to run again. */
 export const isLibraryToken = (name: string): boolean => /^c[12]-[\w-]+$/.test(name)

@@ -20,22 +20,27 @@ const namePattern = (name: string): string =>
     .join('[_.-]?')
 
 export class FieldSecret {
-  readonly name: string
+  /** The values, by their spellings in lower case. */
+  private readonly byForm: ReadonlyMap<string, string>
   private readonly field: RegExp
   private readonly values: RegExp
   private readonly assigned: RegExp
   private readonly mentioned: RegExp
 
   constructor(name: string, values: readonly string[]) {
-    const forms = values.flatMap(value => [value, encodeURIComponent(value), JSON.stringify(value).slice(1, -1)])
-    const longestFirst = [...new Set(forms)].sort((a, b) => b.length - a.length)
+    const formsOf = (value: string) => [value, encodeURIComponent(value), JSON.stringify(value).slice(1, -1)]
+    const longestFirst = [...new Set(values.flatMap(formsOf))].sort((a, b) => b.length - a.length)
     const field = namePattern(name)
     const value = `(?:${longestFirst.map(literalPattern).join('|')})${WORD_END}`
-    this.name = name
+    const maskEnd = String.raw`(?:~\d+)?\]`
+    this.byForm = new Map(values.flatMap(one => formsOf(one).map(form => [form.toLowerCase(), one])))
     this.field = new RegExp(`${field}$`, 'i')
-    this.values = new RegExp(`(?<!\\[(?=${field}\\]))${WORD_START}${value}`, 'gi')
-    this.assigned = new RegExp(`(${field}${ASSIGNS})(?!${field}\\])(${value}(?:${QUOTES},${QUOTES}${value})*)`, 'gi')
-    this.mentioned = new RegExp(`(${WORD_START}${field}${WORD_END})(?!\\]|${ASSIGNS}[\\w*{])(${REST})`, 'gi')
+    this.values = new RegExp(`(?<!\\[(?=${field}${maskEnd}))(?<!\\[${field}~)${WORD_START}${value}`, 'gi')
+    this.assigned = new RegExp(
+      `(${field}${ASSIGNS})(?!${field}${maskEnd})(${value}(?:${QUOTES},${QUOTES}${value})*)`,
+      'gi',
+    )
+    this.mentioned = new RegExp(`(${WORD_START}${field}${WORD_END})(?!${maskEnd}|${ASSIGNS}[\\w*{])(${REST})`, 'gi')
   }
 
   isNamed(field: string): boolean {
@@ -43,8 +48,9 @@ export class FieldSecret {
   }
 
   /** @param field the name under which the whole text stands, if any */
-  hide(text: string, field: string, maskOf: (length: number) => string): string {
-    const hideAll = (part: string): string => part.replace(this.values, ({ length }) => maskOf(length))
+  hide(text: string, field: string, maskOf: (value: string, length: number) => string): string {
+    const hideAll = (part: string): string =>
+      part.replace(this.values, form => maskOf(this.byForm.get(form.toLowerCase())!, form.length))
     if (this.isNamed(field)) return hideAll(text)
     const hideAfter = (_: string, name: string, rest: string): string => name + hideAll(rest)
     // A list of columns, a path or a sentence names the field somewhere before its value.

@@ -13,16 +13,39 @@ export interface SecretForm {
   readonly text: string
   /** It also counts within a word. */
   readonly isEmbedded: boolean
+  /** It is from the path of a URL, and has only such words as many URLs have, as `/api/v1/` does. */
+  readonly isOrdinaryPath?: boolean
 }
 
-export function formsOf(value: string): readonly SecretForm[] {
-  const parts = [...new Set([value, value.trim(), ...partsOf(value)])].filter(({ length }) => length >= MIN_LENGTH)
-  return parts.flatMap(part => [
-    ...[...new Set(escapedForms(Buffer.from(part).toString()))].map(text => ({ text, isEmbedded: isRandom(part) })),
-    ...binaryForms(part)
-      .filter(({ length }) => length >= MIN_ENCODED_LENGTH)
-      .map(text => ({ text, isEmbedded: true })),
-  ])
+export const formsOf = (value: string): readonly SecretForm[] =>
+  secretPartsOf(value).flatMap(part => {
+    const isOrdinaryPath = isOrdinaryPathOf(value, part)
+    return encodingsOf(part).map(form => ({ ...form, isOrdinaryPath }))
+  })
+
+/** The text as it is, escaped and encoded. */
+export const encodingsOf = (part: string): readonly SecretForm[] => [
+  ...[...new Set(escapedForms(Buffer.from(part).toString()))].map(text => ({ text, isEmbedded: isRandom(part) })),
+  ...binaryForms(part)
+    .filter(({ length }) => length >= MIN_ENCODED_LENGTH)
+    .map(text => ({ text, isEmbedded: true })),
+]
+
+/** The value, and its parts that are secrets by themselves, such as the password of a URL. Tokens count them. */
+export const secretPartsOf = (value: string): readonly string[] =>
+  [...new Set([value, value.trim(), ...partsOf(value)])].filter(({ length }) => length >= MIN_LENGTH)
+
+/** A word with a version, such as `v1`, `oauth2` or `v1beta1`. */
+const VERSIONED_WORD = /^(?:v\d)?[a-z]{1,6}\d$/
+
+/** Tells whether `part` is the path of a URL in `value`, or a segment of it, and has only ordinary words. */
+export function isOrdinaryPathOf(value: string, part: string): boolean {
+  const isOfPath = (url: string): boolean => {
+    const [, origin = '', path = '', rest = ''] = /^(.*?\/\/[^/?#]*)([^?#]*)(.*)$/s.exec(url) ?? []
+    return path.includes(part) && (part.startsWith('/') || !`${origin} ${rest}`.includes(part))
+  }
+  const isOrdinary = (segment: string): boolean => !isRandom(segment) || VERSIONED_WORD.test(segment)
+  return (value.match(URLS) ?? []).some(isOfPath) && part.split('/').every(isOrdinary)
 }
 
 /** Unlike a word, such as `services` in a path or `Server` in a connection string. */
@@ -68,7 +91,7 @@ function decoded(text: string): string {
   }
 }
 
-const inJson = (text: string): string => JSON.stringify(text).slice(1, -1)
+export const inJson = (text: string): string => JSON.stringify(text).slice(1, -1)
 
 const escapedForms = (text: string): readonly string[] => [
   text,

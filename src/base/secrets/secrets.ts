@@ -1,53 +1,73 @@
 /**
  * Registers the secrets of services, whatever their runtime, and masks them. A simulation runs with the real values, so
  * digests and verdicts do not depend on this. What leaves it is masked: the result of a trial, the rows of its trace,
- * and last all that is printed.
+ * and last all that is printed. A mask names its value's setting, and is numbered if several values share that name, as
+ * in `[id]` and `[id~2]`.
  */
-import { unescape } from 'node:querystring'
+import { resolve } from 'node:path'
+import { groupBy } from '../group-by.ts'
 import { isSecretName } from './env-file.ts'
 import { FieldSecret } from './field-secrets.ts'
-import { formsOf, isRandom, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
-import { followsWord, isInWord, type Spelled, SpellingSearch } from './spellings.ts'
+import { Masker, type Secret } from './masker.ts'
+import { isRandom } from './secret-forms.ts'
 
-interface Secret extends SecretForm {
-  /** Of its variable. */
+/** Where a value comes from. A file has its absolute path, and a definition its name. */
+export type SecretSource = 'environment' | 'traffic' | `file:${string}` | `definition:${string}`
+
+export interface KnownSecret {
   readonly name: string
+  readonly value: string
+  readonly source: SecretSource
+  /** It is masked only beside its name, because it is too short or too plain to be searched for by itself. */
+  readonly isWeak?: true
 }
 
-/** So many characters of a secret count as the secret, if the text was cut after them. */
-const MIN_CUT_LENGTH = 8
-
-/** Fields by which code tells things apart. A password that happens to be `crash` must not change them. */
-const DISCRIMINATOR = /^(?:kind|type|f|phase|role|state|status|verdict|anomaly|checkers?|guarantee|owed|fix|source)$/
-const WORD = /^[a-z]+(?:-[a-z]+)*$/i
+interface Revealed extends KnownSecret {
+  /** Its position among the credentials of that name in the latest run that had it, from 1. */
+  readonly number: number
+  readonly isKept: boolean
+}
 
 /** A service may obtain a new token for each record, and every search takes longer with each of them. */
 const MAX_BRIEF = 500
 
-/** The names of the secrets of the project, by their values. */
-const names = new Map<string, string>()
-/** The credentials that runs have revealed, with the most recent last. */
-const revealed = new Map<string, { readonly name: string; readonly isKept: boolean }>()
-const weakByField = new Map<string, Set<string>>()
+/** The secrets of the project, in the order in which they were found. A value may have several names and sources. */
+const ofProject = new Map<string, KnownSecret>()
+/** The credentials that runs have revealed, by their values, with the most recent last. */
+const revealed = new Map<string, Revealed>()
+/** Names and sources that the user has declared harmless. */
+const harmless = new Set<string>()
 const visible = new Set<string>()
-let maskers: { all?: Masker; credentials?: Masker } = {}
+/** What is derived from the state above, on demand. */
+let derived: { labels?: Labels; all?: Masker; credentials?: Masker } = {}
 
-export function addSecret(name: string, value: string): void {
-  if (names.has(value)) return
-  names.set(value, name)
-  maskers = {}
+export function addSecret(secret: KnownSecret): void {
+  const key = [secret.source, secret.name, secret.value].join('\0')
+  if (ofProject.has(key)) return
+  ofProject.set(key, secret)
+  derived = {}
 }
 
 /**
  * Registers a credential that only a run reveals, such as the token of a login.
+ * @param number its position among the credentials of that name in this run, so that earlier trials change no mask
  * @param isKept false if only the result of that run can show it
  */
-export function addCredential(name: string, value: string, isKept = true): void {
-  if (names.has(value)) return
+export function addCredential(name: string, value: string, number: number, isKept = true): void {
+  if (labels().secrets.has(value) || harmless.has(name)) return
   const earlier = revealed.get(value)
   revealed.delete(value)
-  revealed.set(value, { name: earlier?.name ?? name, isKept: isKept || earlier?.isKept === true })
-  if (earlier === undefined) for (const masker of Object.values(maskers)) masker.add(name, value)
+  const source = 'traffic'
+  revealed.set(value, {
+    name: earlier?.name ?? name,
+    value,
+    source,
+    number,
+    isKept: isKept || earlier?.isKept === true,
+  })
+  for (const masker of [derived.all, derived.credentials])
+    if (earlier === undefined) masker?.add(name, value)
+    else if (earlier.number !== number) masker?.forgetCopies()
 }
 
 /** Forgets the older credentials of runs whose results have been masked. Call this between trials. */
@@ -55,178 +75,126 @@ export function forgetOldCredentials(): void {
   const brief = [...revealed].filter(([, { isKept }]) => !isKept)
   if (brief.length <= MAX_BRIEF) return
   for (const [value] of brief.slice(0, -MAX_BRIEF / 2)) revealed.delete(value)
-  maskers = {}
+  derived = {}
 }
 
-/** A credential that is too short or too plain to be searched for by itself. */
-export function addFieldSecret(field: string, value: string): void {
-  weakByField.set(field, (weakByField.get(field) ?? new Set<string>()).add(value))
-  maskers = {}
+/** @param entries the `harmless` of a definition: names of variables and settings, and paths from `folder` */
+export function declareHarmless(entries: readonly string[], folder: string): void {
+  for (const entry of entries) harmless.add(entry).add(`file:${resolve(folder, entry)}`)
+  if (entries.length > 0) derived = {}
 }
+
+export const isDeclaredHarmless = ({ name, source }: KnownSecret): boolean => harmless.has(name) || harmless.has(source)
 
 /** Names that a plan has, such as those of topics, are no secrets: its token shows them. */
 export function keepVisible(texts: readonly string[]): void {
   for (const text of texts) {
-    if (!visible.has(text)) maskers = {}
+    if (!visible.has(text)) derived = {}
     visible.add(text)
   }
 }
 
-const hasSecrets = (): boolean => names.size + revealed.size + weakByField.size > 0
+const hasSecrets = (): boolean => ofProject.size + revealed.size > 0
 
 /** For tests, which share a process only while it knows no secret and no visible name. */
-export const isMaskingUsed = (): boolean => hasSecrets() || visible.size > 0
+export const isMaskingUsed = (): boolean => hasSecrets() || visible.size + harmless.size > 0
 
 /** For tests, which share threads. */
 export function forgetSecrets(): void {
-  names.clear()
+  ofProject.clear()
   revealed.clear()
-  weakByField.clear()
-  maskers = {}
+  harmless.clear()
+  derived = {}
 }
 
-/** A secret of the project keeps the name of its setting, also if a run has revealed it first. */
-const allSecrets = (): Named => new Map([...[...revealed].map(([value, { name }]) => [value, name] as const), ...names])
-
-const weakFields = (): readonly FieldSecret[] =>
-  [...weakByField].map(([field, values]) => new FieldSecret(field, [...values]))
-
-/** The value with `[NAME]` in place of each secret. What holds none is not copied. */
-export function masked<T>(value: T): T {
-  if (!hasSecrets()) return value
-  return (maskers.all ??= new Masker(allSecrets(), weakFields())).mask(value, '') as T
+interface Labels {
+  /** The masked secrets of the project, by their values. The first source that has a value names it. */
+  readonly secrets: ReadonlyMap<string, KnownSecret & { readonly number: number }>
+  /** How many of them have each name. */
+  readonly counts: ReadonlyMap<string, number>
 }
+
+function labels(): Labels {
+  if (derived.labels !== undefined) return derived.labels
+  const secrets = new Map<string, KnownSecret & { number: number }>()
+  const counts = new Map<string, number>()
+  for (const secret of ofProject.values()) {
+    if (secrets.has(secret.value) || isDeclaredHarmless(secret)) continue
+    const number = (counts.get(secret.name) ?? 0) + 1
+    counts.set(secret.name, number)
+    secrets.set(secret.value, { ...secret, number })
+  }
+  return (derived.labels = { secrets, counts })
+}
+
+function labelOf(value: string): string {
+  const { secrets, counts } = labels()
+  const { name, number, source } = secrets.get(value) ?? revealed.get(value)!
+  const position = source === 'traffic' ? (counts.get(name) ?? 0) + number : number
+  return position === 1 ? name : `${name}~${position}`
+}
+
+/** All secrets of the project, also those that are declared harmless. */
+export const projectSecretsKnown = (): readonly KnownSecret[] => [...ofProject.values()]
+
+/** The secrets that are masked, by the texts between the brackets of their masks. */
+export const secretsByLabel = (): ReadonlyMap<string, KnownSecret> =>
+  new Map([...revealed.values(), ...labels().secrets.values()].map(secret => [labelOf(secret.value), secret]))
+
+const maskedOfProject = (): readonly KnownSecret[] => projectSecretsKnown().filter(one => !isDeclaredHarmless(one))
+
+/** The secrets of the project that are masked wherever they stand. */
+export function searchedSecrets(): readonly KnownSecret[] {
+  const shown = [...visible]
+  return maskedOfProject().filter(({ isWeak, value }) => isWeak !== true && !shown.some(one => one.includes(value)))
+}
+
+function maskerOf(options: { fields?: readonly FieldSecret[]; isWanted?: (secret: Secret) => boolean }): Masker {
+  const secrets = [...revealed.values(), ...maskedOfProject().filter(({ isWeak }) => isWeak !== true)]
+  return new Masker(secrets, { labelOf, visible: [...visible], ...options })
+}
+
+function maskerOfAll(): Masker {
+  if (derived.all !== undefined) return derived.all
+  const weak = groupBy(
+    maskedOfProject().filter(({ isWeak }) => isWeak === true),
+    ({ name }) => name,
+  )
+  const fields = [...weak].map(
+    ([name, secrets]) =>
+      new FieldSecret(
+        name,
+        secrets.map(({ value }) => value),
+      ),
+  )
+  return (derived.all = maskerOf({ fields }))
+}
+
+/** The data with `[NAME]` in place of each secret. What holds none is not copied. */
+export const masked = <T>(data: T): T => (hasSecrets() ? (maskerOfAll().mask(data, 'data') as T) : data)
+
+/** Like `masked`, for sentences of the harness. Their own words stay, even if a secret is the same plain word. */
+export const maskedSentences = <T>(sentences: T): T =>
+  hasSecrets() ? (maskerOfAll().mask(sentences, 'sentence') as T) : sentences
 
 /**
- * The last filter on all output. Unlike `masked`, it passes over plain words and paths, such as the name of a database,
- * because the harness's own sentences and commands may have them too.
+ * The last filter on all output. Unlike `maskedSentences`, it passes over plain words and paths, such as the name of a
+ * database, because the commands that the harness prints may have them too.
  */
 export function maskedOutput<T>(value: T): T {
   if (!hasSecrets()) return value
-  return (maskers.credentials ??= new Masker(allSecrets(), [], mayBeCredential)).mask(value, '') as T
+  return (derived.credentials ??= maskerOf({ isWanted: mayBeCredential })).mask(value, 'sentence') as T
 }
 
-/** Only the secrets of the project count, so that the answer does not depend on the earlier trials of the thread. */
+/**
+ * Tells whether the value has a part or an encoding of a credential. Only the secrets of the project count, so that the
+ * answer does not depend on the earlier trials of the thread.
+ */
 export function hasCredential(value: unknown): boolean {
-  return maskedOutput(value) !== value && new Masker(names, [], mayBeCredential).mask(value, '') !== value
+  const isWanted = (secret: Secret): boolean => mayBeCredential(secret) && !/^[a-z]+$/i.test(secret.text)
+  if (maskedOutput(value) === value) return false
+  return new Masker(searchedSecrets(), { labelOf, visible: [...visible], isWanted }).mask(value, 'data') !== value
 }
 
 const mayBeCredential = ({ name, text }: Secret): boolean =>
   isSecretName(name) || text.split(/[/._-]/).some(word => isRandom(word) || !/^[a-z]*\d{0,2}$/i.test(word))
-
-/** `console.log` shows a Buffer as pairs of hexadecimal digits. */
-const asInspectedBytes = (value: string): readonly SecretForm[] =>
-  value.length < MIN_LENGTH
-    ? []
-    : [{ text: Buffer.from(value).toString('hex').replace(/..\B/g, '$& '), isEmbedded: true }]
-
-type MaskOf = (name: string, length: number) => string
-
-/** The names of secrets, by their values. */
-type Named = ReadonlyMap<string, string>
-
-class Masker {
-  private readonly search = new SpellingSearch<Secret>()
-  private readonly fields: readonly FieldSecret[]
-  private readonly isWanted: (secret: Secret) => boolean
-  /** A message stands in several rows of a trace, and readers know it again by its identity. */
-  private copies = new WeakMap<object, unknown>()
-
-  constructor(secrets: Named, fields: readonly FieldSecret[], isWanted: (secret: Secret) => boolean = () => true) {
-    this.fields = fields
-    this.isWanted = isWanted
-    for (const [value, name] of secrets) this.add(name, value)
-  }
-
-  add(name: string, value: string): void {
-    const shown = [...visible]
-    // The state comparison decodes queries and forms, into which a service may have put the value unescaped.
-    const secrets = [...new Set([value, unescape(value.replaceAll('+', ' '))])]
-      .flatMap(text => [...formsOf(text), ...asInspectedBytes(text)].map(form => ({ ...form, name })))
-      .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(one => one.includes(text)))
-    for (const secret of secrets.filter(this.isWanted)) this.search.add(secret)
-    this.copies = new WeakMap()
-  }
-
-  mask(value: unknown, field: string): unknown {
-    if (typeof value === 'string')
-      return DISCRIMINATOR.test(field) && WORD.test(value) ? value : this.hide(value, field, name => `[${name}]`)
-    if (typeof value === 'number' && this.fields.some(one => one.isNamed(field))) {
-      const shown = this.mask(String(value), field)
-      return shown === String(value) ? value : shown
-    }
-    // Record batches have checksums and may be compressed: their texts are masked when they are decoded.
-    if (typeof value !== 'object' || value === null || (field === 'records' && value instanceof Uint8Array))
-      return value
-    if (!this.copies.has(value)) {
-      // It may contain itself.
-      this.copies.set(value, value)
-      this.copies.set(value, this.copyOf(value, field))
-    }
-    return this.copies.get(value)
-  }
-
-  private copyOf(value: object, field: string): unknown {
-    if (value instanceof Uint8Array) {
-      const text = Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
-      const shown = this.hide(text, field, (_, length) => '*'.repeat(length))
-      return shown === text ? value : Buffer.from(shown, 'latin1')
-    }
-    if (Array.isArray(value)) {
-      const copy = value.map(element => this.mask(element, field))
-      return copy.every((element, index) => Object.is(element, value[index])) ? value : copy
-    }
-    if (ArrayBuffer.isView(value)) return value
-    const entries = Object.entries(value)
-    const isWeak = (name: unknown): boolean => typeof name === 'string' && this.fields.some(one => one.isNamed(name))
-    // A union of Avro wraps its value in an object, and the evidence of a wrong value names its column beside it.
-    const owner = [field, Reflect.get(value, 'column')].find(isWeak)
-    // Keys are masked only where they are data, such as addresses with their counts.
-    const copy = entries.map(([key, inner]) => [
-      /^[a-z-]+$/i.test(key) ? key : this.mask(key, ''),
-      this.mask(inner, isWeak(key) ? key : (owner ?? key)),
-    ])
-    const isSame = copy.every(
-      ([key, inner], index) => key === entries[index]![0] && Object.is(inner, entries[index]![1]),
-    )
-    return isSame ? value : Object.fromEntries(copy)
-  }
-
-  private hide(text: string, field: string, maskOf: MaskOf): string {
-    const shown = this.replaced(text, maskOf)
-    return this.fields.reduce((rest, one) => one.hide(rest, field, length => maskOf(one.name, length)), shown)
-  }
-
-  private replaced(text: string, maskOf: MaskOf): string {
-    let shown = ''
-    let end = 0
-    // Secrets may overlap, so the search goes on within each one.
-    for (let found = this.search.next(text, 0); found !== undefined; found = this.search.next(text, found.at + 1)) {
-      const { at: index, matches } = found
-      // Of equally long matches, the shortest secret names the mask: it is the one that stands there as a whole.
-      const secrets = matches.toSorted((a, b) => b.text.length - a.text.length)
-      const lengths = secrets.map(secret => lengthAt(text, index, secret))
-      const length = Math.max(...lengths)
-      if (length === 0 || index + length <= end) continue
-      shown +=
-        text.slice(end, index) +
-        maskOf(secrets[lengths.lastIndexOf(length)]!.name, index + length - Math.max(end, index))
-      end = index + length
-    }
-    return shown + text.slice(end)
-  }
-}
-
-/** How many characters of the secret stand at this place; 0 if they are something else. */
-function lengthAt(text: string, at: number, { text: secret, isEmbedded, end, covered }: Secret & Spelled): number {
-  const length = end - at
-  const next = text[end]
-  if (covered === secret.length) return isEmbedded || !(followsWord(text, at) || isInWord(next)) ? length : 0
-  if (next === '…') return length
-  // The beginning of a URL is also that of others. Its confidential parts are secrets of their own.
-  if (covered < MIN_CUT_LENGTH || isInWord(next) || unescape(secret).includes('://')) return 0
-  const start = secret.slice(0, covered)
-  // A service may cut a secret without a mark. A plain word, such as the name of a table, is no sign of that.
-  const isCut = text.startsWith('...', end) || isRandom(start)
-  return isCut && !/^\/[a-z/]*$/.test(start) ? length : 0
-}

@@ -78,6 +78,10 @@ export const followsWord = (text: string, at: number): boolean =>
 
 export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
+/** A pattern that finds the text, but not within a longer word. */
+export const wordPattern = (text: string): string =>
+  String.raw`(?<=^|[^A-Za-z\d]|%[\dA-Fa-f]{2}|\\[nrt])${literalPattern(text)}(?![A-Za-z\d])`
+
 const patternOf = (character: string): string =>
   isInWord(character) ? character : `(?:${[...new Set(spellingsOf(character))].map(literalPattern).join('|')})`
 

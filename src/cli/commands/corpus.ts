@@ -128,6 +128,7 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: CliO
 const LIKENESS_NOTES: Readonly<Record<Likeness, string>> = {
   same: '',
   'other-build': ' (other build)',
+  'other-platform': ' (other platform or version of Node)',
   'other-code': ' (your code has changed)',
   diverged: '; ',
   unsteady: '; two runs of it differ: ',

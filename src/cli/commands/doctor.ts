@@ -7,7 +7,7 @@ import { diagnosed } from '../../init/doctor/diagnose.ts'
 import { examine } from '../../init/doctor/examine.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../base/secrets/secrets.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { followOutput, printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
 import { onInterrupt } from '../interrupt.ts'
@@ -53,7 +53,7 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
   for (const workload of services.filter(({ name }) => chosen.length === 0 || chosen.includes(name))) {
     const { name } = workload
     const { onOutput, note, stop } = followOutput(name, output)
-    const warn = (sentence: string): void => output.warn(`warning: ${name}: ${masked(sentence)}`)
+    const warn = (sentence: string): void => output.warn(`warning: ${name}: ${maskedSentences(sentence)}`)
     // Only real processes need to be stopped in order after an interrupt.
     const interrupt = supports(workload, 'deterministic') ? undefined : onInterrupt(output, '')
     const examining =

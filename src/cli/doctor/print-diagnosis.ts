@@ -1,6 +1,6 @@
 /** Prints a diagnosis, for `trial doctor`, `trial init` and a `trial run` whose baseline fails. */
 import { join } from 'node:path'
-import { masked } from '../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import { plainText } from '../../base/text/plain-text.ts'
 import type { Diagnosis } from '../../init/doctor/diagnose.ts'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
@@ -86,8 +86,8 @@ export function followOutput(name: string, output: CliOutput) {
     /** Names the step of the harness, so that an old error does not seem to be what it waits for. */
     note(sentence: string): void {
       const [step = ''] = sentence.split('\n')
-      if (output.verbose) output.note(`${name}: ${masked(step)}`)
-      else phase = `, ${masked(step)}`
+      if (output.verbose) output.note(`${name}: ${maskedSentences(step)}`)
+      else phase = `, ${maskedSentences(step)}`
     },
     stop: (): void => clearInterval(timer),
   }

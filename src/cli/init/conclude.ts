@@ -6,7 +6,7 @@ import type { Learned } from '../../init/learn.ts'
 import { undecidedIn } from '../../init/proposed-lines.ts'
 import { readText } from '../../service/hosting/project-files.ts'
 import { offersOf } from '../../init/offers.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import type { CliOutput } from '../output.ts'
 import { topicsWithoutRecords } from './ask-samples.ts'
 import { isUneditedDraft, removeDraft } from '../../init/draft-file.ts'
@@ -55,7 +55,7 @@ export const hasUndecided = (draft: Draft, request: PlacedRequest): boolean =>
 export function tellUndecided(file: string, output: CliOutput): boolean {
   const undecided = undecidedIn(readText(file) ?? '')
   for (const { line, code, saw, hides } of undecided) {
-    output.line(masked(`to decide in ${file}:${line}: ${saw}. This line would hide ${hides}:`))
+    output.line(maskedSentences(`to decide in ${file}:${line}: ${saw}. This line would hide ${hides}:`))
     output.row(`  // ${code.replace(/'.*?'/g, masked)},`)
   }
   return undecided.length > 0

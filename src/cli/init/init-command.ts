@@ -2,7 +2,7 @@
 import { dirname } from 'node:path'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../base/secrets/secrets.ts'
 import { CommandStart } from '../../init/command/command-start.ts'
 import type { FoundCommand } from '../../init/command/found-command.ts'
 import { learnCommand, surmiseCommand } from '../../init/command/learn-command.ts'
@@ -97,7 +97,7 @@ export async function tellCommand(
       ? PASSES_IF_ACCEPTED
       : `each record reached ${survey?.sinks.join(', ')}`
   const answer = survey ? `tried it once, without faults: ${result}` : UNTRIED
-  const facts = masked([...factsOf(start, learned)])
+  const facts = maskedSentences([...factsOf(start, learned)])
   const warnings = survey?.warnings?.map(sentence => `${found.name}: ${sentence}`)
   const lacks = isReady ? [] : [...lacksOf(start, learned), ...learned.lacks]
   return conclude({ ...learned, lacks }, { isReady, answer, main: found.main, facts, warnings }, request, output)
@@ -122,7 +122,7 @@ function lackOf({ build }: FoundCommand, words: string): string | undefined {
 export function processTries(name: string, { place, switches, metadata }: PlacedRequest, output: CliOutput): Run {
   const told = new Set<string>()
   const warn = (sentence: string): void => {
-    if (!told.has(sentence)) output.warn(`warning: ${name}: ${masked(sentence)}`)
+    if (!told.has(sentence)) output.warn(`warning: ${name}: ${maskedSentences(sentence)}`)
     told.add(sentence)
   }
   // Paths in the config begin at its folder.

@@ -19,7 +19,7 @@ import { progressOf } from '../../init/progress.ts'
 import { openProject } from '../../init/project/project.ts'
 import { repositoryOf } from '../../service/hosting/project-files.ts'
 import { ON_PURPOSE } from '../../service/service-finding.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../base/secrets/secrets.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
 import {
   candidateOf,
@@ -294,7 +294,7 @@ function confirmed(tried: TriedService, learned: LearnedService, request: Placed
   // The counts are those of a config with the proposed lines, which the user may not accept.
   const { checked = [], notChecked = [] } =
     sideEffects === undefined || hasDetails || isUndecided ? {} : checkedParts(sideEffects)
-  const facts = masked([
+  const facts = maskedSentences([
     ...(loses ? [] : lossyInputs).flatMap(input =>
       factLine('lost', [`some input of ${input} in an earlier try without faults, although equal input had results`]),
     ),

@@ -1,7 +1,7 @@
 /** Says in plain lines what `trial init` has learned of a service, and what it has not. */
 import { STORES, storesOf } from '../../service/definition/stores.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import type { LearnedService } from '../../init/learn-service.ts'
 import { migrationText } from '../../init/learners/tables-learner.ts'
 import { placeText } from '../../init/project/project.ts'
@@ -75,6 +75,6 @@ export function assumptionsOf({
       const own = draft.stores![store]!.migrations.map(migrationText).join(', ')
       return factLine('database', [STORES[store].title, ...(own ? [`tables from ${own}`] : [])])
     }),
-    ...masked([...assumes, ...sinkAssumptions(draft)]),
+    ...maskedSentences([...assumes, ...sinkAssumptions(draft)]),
   ]
 }

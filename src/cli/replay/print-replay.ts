@@ -11,6 +11,7 @@ import type { Reproduction } from '../../replay/reproduction.ts'
 import type { Replayed } from '../../campaign/replay/replayed.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { CHECKPOINT_EVERY } from '../../simulator/kernel/digest.ts'
+import { THIS_PLATFORM } from '../../stored/platform.ts'
 import type { PinCheck } from '../../trial/pins/check-pin.ts'
 import { notesOf, noteTexts } from '../../trial/users/notes.ts'
 import { checkedParts, sinkCountsOf, sinkLines } from '../../trial/users/sink-counts.ts'
@@ -113,6 +114,11 @@ export function printComparison(expected: Reproduction, replayed: Replayed, outp
   const history = expected.matchesHistory(digests) ? 'is the same' : 'differs'
   if (likeness === 'other-build') output.line(`another build recorded this run; the history ${history}`)
   if (likeness === 'other-code') output.note('your code has changed since this run was recorded')
+  if (likeness === 'other-platform')
+    output.line(
+      `this run differs from the one recorded with ${expected.platform}. This is ${THIS_PLATFORM}, whose \`Math\` ` +
+        'may give other results, so your code need not have changed',
+    )
   if (divergence !== undefined) output.line(divergenceText(replayed))
   if (likeness !== 'diverged' || expected.checkpoints === undefined) return
   const index = firstDifference(expected.checkpoints, checkpoints)

@@ -42,7 +42,8 @@ export function recommendCampaign(
 /** A seed with its command does not say whether its trial once failed, so it counts too. */
 function mayTestFix(reproduction: Reproduction, { likeness }: Replayed): boolean {
   if (reproduction.isGenerated === true) return !isShipped(reproduction.workload)
-  return isPin(reproduction) && (reproduction.isReported !== undefined || likeness === 'other-code')
+  const differs = likeness === 'other-code' || likeness === 'other-platform'
+  return isPin(reproduction) && (reproduction.isReported !== undefined || differs)
 }
 
 export const hasRisk = ({ verdict, run }: Replayed): boolean =>

@@ -4,7 +4,7 @@ import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
 import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts'
 import { plainText } from '../../base/text/plain-text.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../base/secrets/secrets.ts'
 import { type Annotation, annotationLines } from './annotations.ts'
 import { fileReporter, type ReporterDefinition, textReporter } from './reporter.ts'
 import { escapedTable } from '../../base/text/table.ts'
@@ -31,7 +31,7 @@ function unexplained(outcome: Outcome): OutcomeCase[] {
 /** Secrets are masked before a format escapes them, because they could not be recognized afterwards. */
 function contentOf(outcome: Outcome) {
   const { summary, cases, warnings = [] } = outcome
-  return masked({ summary, cases: [...cases, ...unexplained(outcome)], warnings })
+  return maskedSentences({ summary, cases: [...cases, ...unexplained(outcome)], warnings })
 }
 
 const joined = (separator: string, ...parts: (string | undefined)[]): string => parts.filter(Boolean).join(separator)

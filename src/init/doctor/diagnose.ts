@@ -10,7 +10,7 @@ import { hasSideEffects, workingTopics } from '../progress.ts'
 import { openProject } from '../project/project.ts'
 import { failedStage, inputsOf, passedStages, type Stage } from '../stages.ts'
 import { PLACEHOLDER_TOPIC } from '../try-draft.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import { repositoryOf } from '../../service/hosting/project-files.ts'
 import { type Advice, adviceFor, isUnset, setupAdvice } from './advice.ts'
 import type { Examination } from './examine.ts'
@@ -100,7 +100,7 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
       stage: one,
       state: at > failedAt ? 'not reached' : at === failedAt ? 'failed' : isPassed ? 'passed' : 'skipped',
     })),
-    reason: verdict === 'valid' ? undefined : masked(whyFailed(stage, observed, reason)),
+    reason: verdict === 'valid' ? undefined : maskedSentences(whyFailed(stage, observed, reason)),
     error,
     advice: advice.map(one => forDefinition(one, service!.definition)),
     unset: variables.filter(isUnset).map(one => one.name),
@@ -120,7 +120,7 @@ function forDefinition({ field, text, line, flag }: Advice, definition: ServiceD
   const exists = name !== 'command' && Object.keys(Reflect.get(definition, name) ?? {}).length > 0
   // Only string literals are masked, so the names of fields stay readable even if a `.env` has one as a value.
   const shown = (exists ? `${entry},` : line)?.replace(/(['`]).*?\1/g, masked)
-  return { field, text: masked(text), line: shown, ...(exists && { into: name }), flag: flag && masked(flag) }
+  return { field, text: maskedSentences(text), line: shown, ...(exists && { into: name }), flag: flag && masked(flag) }
 }
 
 function errorOf({ refusal, processes, failedStatements }: Observed): readonly string[] {

@@ -1,5 +1,5 @@
 /** Derives from the list of runs what a campaign stores and prints. Earlier releases had all keys but `gaps`. */
-import { masked } from '../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../base/secrets/secrets.ts'
 import { conditionEntries, hasConditions } from '../../config/conditions.ts'
 import { describeVariant } from '../../config/variants.ts'
 import { experimentText } from '../sweep/experiment.ts'
@@ -11,7 +11,7 @@ export function viewsOf(entries: readonly ListedRun[]): Omit<ConditionResults, '
   const select = (kind: ListedRun['kind'], ...results: RunResult[]) =>
     results.flatMap(result => entries.filter(one => one.kind === kind && one.result === result))
   const reasons = (runs: readonly ListedRun[]) =>
-    masked(Object.fromEntries(runs.map(one => [nameOf(one), one.reason ?? ''])))
+    maskedSentences(Object.fromEntries(runs.map(one => [nameOf(one), one.reason ?? ''])))
   // A later entry replaces an earlier one, so a pass replaces a missed fault, but never an unknown result.
   const paths = select('error-path', 'not-run', 'missed', 'valid', 'invalid', 'unknown')
   const untried = select('variant', 'not-run')
@@ -25,12 +25,12 @@ export function viewsOf(entries: readonly ListedRun[]): Omit<ConditionResults, '
         ...(variant !== undefined && { variant }),
         isValid: result === 'valid',
       })),
-    undecided: masked(reasonsByCondition(select('conditions', 'missed', 'unknown'))),
+    undecided: maskedSentences(reasonsByCondition(select('conditions', 'missed', 'unknown'))),
     droppedVariants: reasons(select('variant', 'missed', 'unknown', 'dropped')),
     ...(paths.length > 0 && { errorPaths: reasons(paths) }),
     ...(untried.length > 0 && { untriedVariants: untried.map(nameOf) }),
     ...(unsent.length > 0 && { unstatedUpdates: unsent.map(nameOf) }),
-    ...(gaps.length > 0 && { gaps: masked(gaps) }),
+    ...(gaps.length > 0 && { gaps: maskedSentences(gaps) }),
   }
 }
 

@@ -68,7 +68,7 @@ export function findPortableSeed(text: string, outs: readonly string[]): FoundSe
 /** The folder of a report that has this portable seed. */
 export function runOfPortableSeed(text: string, outs: readonly string[]): string | undefined {
   const seedsIn = (run: string) => orNone(() => [readReportFile(join(run, MODEL_FILE)).reproduce.portableSeed])
-  // In reverse order, the folder of a shrunk failure (`t5...`) comes before that of a replayed seed (`seed-...`).
+  // In reverse order, the folder of a shrunk failure (`t6...`) comes before that of a replayed seed (`seed-...`).
   return outs
     .flatMap(out => orNone(() => readdirSync(out).sort().reverse()).map(name => join(out, name)))
     .find(run => seedsIn(run).includes(text))

@@ -14,6 +14,7 @@ import type { Repetition } from '../../plan/sweep/sweep.ts'
 import type { Needs } from '../../config/needs.ts'
 import type { NeededClocks } from '../../config/wrong-clocks.ts'
 import { needsOf } from '../../plan/needs.ts'
+import { explainMasks } from '../../service/hosting/secrets/explain-masks.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from '../failure-report.ts'
 import { findRegressionPoint } from '../regression-point.ts'
@@ -190,6 +191,7 @@ export function withoutReport(
     ...field('when', summary.when?.text),
     ...acceptLines(summary.accept),
     ...field('note', summary.clusterNote),
+    ...field('warning', ...explainMasks([finding.title, finding.contradiction], plan)),
     ...field('seed', origin && portableSeedOf(origin)),
     ...closingLines(null, command),
   ].join('\n')

@@ -1,6 +1,6 @@
 /**
- * Writes the files of a failing trial, one folder for each failure below `reports/runs`. Apart from paths, commands and
- * the compressed bytes of the trace, the files depend only on the run, not on the machine or the clock.
+ * Writes the files of a failing trial, one folder for each failure below `reports/runs`. Apart from paths, commands, the
+ * platform's name and the compressed bytes of the trace, the files depend only on the run, and not on the machine.
  */
 import { accessSync, constants, existsSync, lstatSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
@@ -15,7 +15,9 @@ import { formatHistory } from '../../history/json-lines.ts'
 import { type Plan, PLAN_FORMAT } from '../../plan/plan.ts'
 import type { ServedSession } from '../../plan/served-session.ts'
 import { buildId } from '../../stored/build-id.ts'
-import type { PlanFile } from '../../stored/plans/plan-file.ts'
+import { FORMAT_WITH_REFERENCES, type PlanFile } from '../../stored/plans/plan-file.ts'
+import { THIS_PLATFORM } from '../../stored/platform.ts'
+import { withReferences } from '../../service/hosting/secrets/secret-references.ts'
 import { unfiredFaults } from '../../trial/pins/unfired-faults.ts'
 import { SESSION_FILE } from '../../stored/recordings/stored-session.ts'
 import { failurePage } from './failure-page.ts'
@@ -53,17 +55,16 @@ function pinOf({ plan, result, finding, pinned, repeated }: PinnedRun): Partial<
   }
 }
 
+/** The fields that every plan file begins with. */
+function storedPlan(plan: Plan): Pick<PlanFile, 'format' | 'build' | 'platform' | 'plan'> {
+  const operations = withReferences(plan.workload, plan.operations)
+  const format = operations === plan.operations ? PLAN_FORMAT : FORMAT_WITH_REFERENCES
+  return { format, build: buildId(), platform: THIS_PLATFORM, plan: { ...plan, operations } }
+}
+
 export function planFileOf(run: PinnedRun): PlanFile {
-  const { plan } = run
   const { digests, checkpoints } = run.result
-  return {
-    format: PLAN_FORMAT,
-    build: buildId(),
-    plan: withWholeSession(plan),
-    digests,
-    checkpoints,
-    ...pinOf(run),
-  }
+  return { ...storedPlan(withWholeSession(run.plan)), digests, checkpoints, ...pinOf(run) }
 }
 
 /** The inputs of a served session as a list, for a file that stands alone. */
@@ -260,8 +261,7 @@ function filesOf(
     finding: finding ? storedFinding(finding) : null,
   }
   const outcome = outcomeOfRun(model, terminalDigest(model, report))
-  const planHere = withSessionFile(plan)
-  const planFile = { format: PLAN_FORMAT, build: buildId(), plan: planHere, ...expectedOf(run) }
+  const planFile = { ...storedPlan(withSessionFile(plan) as Plan), ...expectedOf(run) }
   const logs = Object.entries(run.realKafka?.logs ?? {}).map(([host, lines]) => [
     `${host}.log`,
     `${lines.join('\n')}\n`,
@@ -273,7 +273,7 @@ function filesOf(
     ...(run.realKafka?.address === undefined
       ? historyFiles(result)
       : { [HISTORY_FILE]: formatHistory(result.history) }),
-    'plan.json': jsonFile(planHere),
+    'plan.json': jsonFile(planFile.plan),
     [PLAN_FILE]: jsonFile(planFile),
     [MODEL_FILE]: jsonFile(model),
     'summary.md': summaryMarkdown(model),

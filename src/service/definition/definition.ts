@@ -302,6 +302,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
    * @default []
    */
   readonly writes?: readonly WrittenTopicDefinition[]
+  /** Variables, settings and files whose values are no secrets, and so are not masked. */
+  readonly harmless?: readonly string[]
   /** Every definition is strict, so `true` changes nothing, and `false` is refused. */
   readonly strict?: boolean
   /**

@@ -10,7 +10,6 @@ import { assignmentsIn, readEnvFile, readingsOfEnvFile } from '../../formats/env
 import type { VariableLookup } from '../../formats/interpolation.ts'
 import { isRandom } from '../../base/secrets/secret-forms.ts'
 import { addSecret } from '../../base/secrets/secrets.ts'
-import { declaredCredentialsIn } from '../../base/secrets/credentials.ts'
 import type { ProgramDefinition } from '../definition/definition.ts'
 
 type Variables = Readonly<Record<string, string>>
@@ -31,8 +30,10 @@ function readingsIn(file: string, text: string, earlier?: VariableLookup): reado
 
 export const readingsAt = (path: string): readonly Pair[] => readingsIn(path, envTextAt(path) ?? '')
 
-function addSecrets(readings: readonly Pair[]): void {
-  for (const [name, value] of readings) if (!isHarmless(name, value)) addSecret(name, value)
+/** @param readings of the env file at this path; by default all */
+export function addSecretsOfEnvFile(path: string, readings = readingsAt(path)): void {
+  const source = `file:${resolve(path)}` as const
+  for (const [name, value] of readings) if (!isHarmless(name, value)) addSecret({ name, value, source })
 }
 
 /**
@@ -45,7 +46,7 @@ export function readForService(path: string, setsVariables = isEnvFile(path)): B
   if (!maySet || isExampleFile(path) || (read.has(path) && !setsVariables)) return bytes
   // The bytes are copied, because the service may change its buffer.
   read.set(path, { bytes: Buffer.from(bytes) })
-  if (setsVariables) addSecrets(readingsIn(path, decodeLeniently(bytes)))
+  if (setsVariables) addSecretsOfEnvFile(path, readingsIn(path, decodeLeniently(bytes)))
   return bytes
 }
 
@@ -60,15 +61,15 @@ export function noteVariable(name: string, value: string): void {
     if (!file.bytes.includes(name) && !file.bytes.includes(Buffer.from([...name].join('\0')))) continue
     file.names ??= new Set(assignmentsIn(decodeLeniently(file.bytes)).map(one => one.name))
     if (!file.names.has(name)) continue
-    addSecrets([...(file.isMasked ? [] : readingsIn(path, decodeLeniently(file.bytes))), [name, value]])
+    addSecretsOfEnvFile(path, [...(file.isMasked ? [] : readingsIn(path, decodeLeniently(file.bytes))), [name, value]])
     file.isMasked = true
   }
 }
 
 /** Masks the secrets of `.env` files that a definition passes on, as in `env: { KEY: process.env.KEY }`. */
 export function noteGiven(values: readonly string[], folder: string): void {
-  const readings = filesFor(folder).flatMap(readingsAt)
-  addSecrets(readings.filter(([, value]) => values.some(given => given.includes(value))))
+  const isGiven = ([, value]: Pair): boolean => values.some(given => given.includes(value))
+  for (const path of filesFor(folder)) addSecretsOfEnvFile(path, readingsAt(path).filter(isGiven))
 }
 
 /**
@@ -78,7 +79,7 @@ export function variablesOfFolder(folder: string): Variables {
   const names = namesIn(folder).filter(name => isEnvFile(name) && !isExampleFile(name))
   // The plain `.env` comes last, and wins.
   const paths = names.sort((a, b) => b.length - a.length).map(name => join(folder, name))
-  addSecrets(paths.flatMap(readingsAt))
+  for (const path of paths) addSecretsOfEnvFile(path)
   return Object.assign({}, ...paths.map(variablesAt)) as Variables
 }
 
@@ -89,16 +90,18 @@ export function variablesOfFolder(folder: string): Variables {
 export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'envFile'>, folder: string) {
   const variables = new Map<string, string>()
   const earlier: VariableLookup = name => variables.get(name)
-  const readings = [envFile].flat().flatMap(file => {
-    const text = envTextAt(resolve(folder, file))
+  const files = [envFile].flat().map(file => {
+    const path = resolve(folder, file)
+    const text = envTextAt(path)
     if (text === undefined) throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
     refuseBinary(text, file)
     const own = readingsIn(file, text, earlier)
-    for (const { name, value } of readEnvFile(file, text, earlier)) variables.set(name, value)
-    return own
+    const assigned = readEnvFile(file, text, earlier).map(({ name, value }): Pair => [name, value])
+    for (const [name, value] of assigned) variables.set(name, value)
+    addSecretsOfEnvFile(path, [...assigned, ...own])
+    return { path, assigned, readings: own }
   })
-  addSecrets([...variables, ...readings])
-  return { variables: Object.fromEntries(variables) as Variables, readings }
+  return { variables: Object.fromEntries(variables) as Variables, files }
 }
 
 /** A packed file would set no variables, and UTF-16 without its byte order mark wrong ones. */
@@ -113,12 +116,6 @@ export const variablesOfProgram = (program: Pick<ProgramDefinition, 'envFile'>, 
 /** Lists the files that this process was given with `node --env-file`. */
 export const flaggedEnvFiles = (): string[] =>
   [...process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)].map(([, path]) => path!)
-
-/** The passwords, keys and tokens in the `.env` files of a project, each with the name of its variable. */
-export const credentialsOfFolder = (folder: string): readonly Pair[] =>
-  filesFor(folder)
-    .flatMap(readingsAt)
-    .flatMap(([name, value]) => declaredCredentialsIn(name, value).map(one => [name, one] as const))
 
 function filesFor(folder: string): readonly string[] {
   const near = [folder, process.cwd()].flatMap(place => namesIn(place).map(name => join(place, name)))

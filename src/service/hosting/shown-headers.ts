@@ -30,5 +30,5 @@ function hidden(value: string): string {
   const scheme = schemeOf(value)
   const rest = value.slice(scheme.length)
   // A value that is a mask already is kept, as in the calls of real processes, which are masked earlier.
-  return scheme + (/^\[[\w.:-]+\]$/.test(masked(rest)) ? masked(rest) : '[masked]')
+  return scheme + (/^\[[\w.:~-]+\]$/.test(masked(rest)) ? masked(rest) : '[masked]')
 }

@@ -67,7 +67,7 @@ export function withMaskedNames(
     const expanded = [String, encodeURIComponent].map(encode =>
       secrets.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
     )
-    const spellings = [message, ...[message, ...expanded].map(one => masks.hideInName(one))]
+    const spellings = [message, ...[message, ...expanded, masks.reveal(message)].map(one => masks.hideInName(one))]
     const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one =>
       knownMessages.has(one),
     )

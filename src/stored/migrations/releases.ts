@@ -24,7 +24,7 @@ export const versionOf = (release: Release | undefined): string | undefined =>
 
 const firstBits = (build: string): number => Number.parseInt(build.slice(0, 4), 16)
 
-/** For tokens of format t5, which the first release did not write. */
+/** For tokens from format t5 on, which the first release did not write. */
 export const releaseOfBuildBits = (bits: number): Release | undefined =>
   RELEASES.slice(1).find(({ build }) => firstBits(build) === bits)?.commit
 

@@ -7,7 +7,7 @@ import { readWithin } from '../../base/files/read-file.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { decodeFile, parseJsonFile } from '../../base/files/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
+import type { Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { planProblem } from './plan-problems.ts'
 import { migratedPlan } from '../migrations/plan-1.ts'
@@ -16,9 +16,14 @@ import type { Digests } from '../../plan/digests.ts'
 
 export type NamedFinding = Pick<Finding, 'anomaly' | 'guarantee' | 'key' | 'status' | 'isUsers'>
 
+/** The format of a file whose input refers to secrets. Earlier versions would send the references as values. */
+export const FORMAT_WITH_REFERENCES = 3
+
 export interface PlanFile {
   readonly format: number
   readonly build: string
+  /** As `THIS_PLATFORM`. */
+  readonly platform?: string
   readonly plan: Plan
   /** Absent: the plan runs without a comparison. */
   readonly digests?: Digests
@@ -52,6 +57,7 @@ const texts = z.optional(z.array(z.string()))
 const planFileSchema = z.partial(
   z.object({
     build: z.string(),
+    platform: z.string(),
     digests: z.object({ events: z.string(), history: z.string() }),
     anomaly: text,
     anomalyBits: count,
@@ -89,10 +95,10 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
     )
   }
   // The formats come first, because the content of a newer format would be reported as damaged.
-  if (!fits(wholeWithin(1, PLAN_FORMAT), file.format)) {
+  if (!fits(wholeWithin(1, FORMAT_WITH_REFERENCES), file.format)) {
     throw new TrialError(
       'input',
-      `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${PLAN_FORMAT}`,
+      `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${FORMAT_WITH_REFERENCES}`,
       'use the version of kafka-trial that wrote it',
     )
   }

@@ -24,6 +24,8 @@ export interface PinnedFailure extends ProcessCandidate {
 }
 
 const PREFIX = 'r5-'
+/** Earlier versions would send the references to secrets as values. */
+const PREFIX_WITH_REFERENCES = 'r6-'
 /** The limit for the decompressed content, since a damaged token could expand to any size. */
 const MAX_BYTES = 20_000_000
 
@@ -63,7 +65,7 @@ function readFault([name, point, sample, response]: z.infer<typeof storedFaultSc
   return fault
 }
 
-export function experimentToken(pinned: PinnedFailure): string {
+export function experimentToken(pinned: PinnedFailure, hasReferences = false): string {
   const { workload, anomaly, instances, experiments, input, metadata, conditions = {}, variant } = pinned
   const stored = experiments.map(experiment =>
     experiment.map(({ fault, point, sample, response }) =>
@@ -72,7 +74,9 @@ export function experimentToken(pinned: PinnedFailure): string {
   )
   const fields: unknown[] = [workload, anomaly, instances, stored, input ?? null, metadata ?? 'kraft', conditions]
   if (variant !== undefined) fields.push(variant)
-  return PREFIX + deflateRawSync(JSON.stringify(fields)).toString('base64url')
+  return (
+    (hasReferences ? PREFIX_WITH_REFERENCES : PREFIX) + deflateRawSync(JSON.stringify(fields)).toString('base64url')
+  )
 }
 
 /** Returns undefined, or throws, if the token is damaged. */

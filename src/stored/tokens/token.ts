@@ -1,7 +1,7 @@
 /**
- * Encodes and decodes replay tokens of format t5. A token holds a whole plan and the digests of its run, so its meaning
+ * Encodes and decodes replay tokens of format t6. A token holds a whole plan and the digests of its run, so its meaning
  * does not depend on the generator or the defaults of a later version. It has only letters and digits, so that a double
- * click selects it.
+ * click selects it. Format t5 lacks the platform, and has no references to secrets.
  */
 import { mix } from '../../base/random.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -9,9 +9,10 @@ import { MAX_UNPACKED_BYTES, packPlan, unpackPlan } from './pack-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { CHECK_LETTERS, decodeLetters, encodeLetters, hasValidChecksum, letterCountOf } from './letters.ts'
 
-const PREFIX = 't5'
-/** The header has four bytes for the digests, two for the build and two for the anomaly. */
-const HEAD_BYTES = 8
+const PREFIX = 't6'
+/** The header has four bytes for the digests, and two each for the build, the anomaly and the platform. */
+const HEAD_BYTES = 10
+const HEAD_BYTES_BY_PREFIX: Readonly<Record<string, number>> = { t5: 8, [PREFIX]: HEAD_BYTES }
 /** Limits the time for reading a token. Only a plan with about 750 kB of incompressible input is longer. */
 const MAX_LETTERS = 1_000_000
 
@@ -23,6 +24,8 @@ export interface TokenContent {
   readonly buildBits: number
   /** A 12-bit hash of the reported anomaly, plus `VIOLATION_BIT` if it was a violation. 0 matches any violation. */
   readonly witnessBits: number
+  /** As `PLATFORM_BITS`. */
+  readonly platformBits?: number
 }
 
 export const VIOLATION_BIT = 0x1000
@@ -46,7 +49,8 @@ export function encodeTokenWithinLimits(content: TokenContent): string | undefin
 
 const tokenOfBytes = (bytes: Uint8Array): string => PREFIX + encodeLetters(bytes)
 
-function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: TokenContent): Uint8Array {
+function packContent(content: TokenContent): Uint8Array {
+  const { plan, eventBits, historyBits, buildBits, witnessBits, platformBits = 0 } = content
   if (eventBits >= 2 ** 20 || historyBits >= 2 ** 12 || buildBits >= 2 ** 16 || witnessBits >= 2 ** 16) {
     throw new TrialError('internal', 'a digest does not fit into the token')
   }
@@ -54,6 +58,7 @@ function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: T
   head.setUint32(0, eventBits * 2 ** 12 + historyBits)
   head.setUint16(4, buildBits)
   head.setUint16(6, witnessBits)
+  head.setUint16(8, platformBits)
   return Buffer.concat([new Uint8Array(head.buffer), packPlan(plan)])
 }
 
@@ -64,10 +69,11 @@ function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: T
 export function unpackToken(text: string): TokenContent {
   // The payload may begin with digits, so a token of format t5 may give `t512`.
   const format = /^t\d+/.exec(text)?.[0]
-  if (format !== undefined && !format.startsWith(PREFIX)) {
+  const headBytes = HEAD_BYTES_BY_PREFIX[format?.slice(0, PREFIX.length) ?? PREFIX]
+  if (headBytes === undefined) {
     throw new TrialError(
       'token',
-      `token format ${format} is not understood by this version, which reads t5 and t3`,
+      `token format ${format} is not understood by this version, which reads t6, t5 and t3`,
       'use the version of kafka-trial that printed it',
     )
   }
@@ -80,22 +86,23 @@ export function unpackToken(text: string): TokenContent {
     )
   }
   try {
-    if (letters.length <= MAX_LETTERS + CHECK_LETTERS) return contentOf(decodeLetters(letters))
+    if (letters.length <= MAX_LETTERS + CHECK_LETTERS) return contentOf(decodeLetters(letters), headBytes)
   } catch {
     // The checksum is right, so the letters were not lost in copying.
   }
   throw new TrialError('token', `token '${shortened(text)}' holds no plan`, 'give a token that kafka-trial has printed')
 }
 
-function contentOf(bytes: Uint8Array): TokenContent {
-  const head = new DataView(bytes.buffer, 0, HEAD_BYTES)
+function contentOf(bytes: Uint8Array, headBytes: number): TokenContent {
+  const head = new DataView(bytes.buffer, 0, headBytes)
   const digests = head.getUint32(0)
   return {
-    plan: unpackPlan(bytes.subarray(HEAD_BYTES)),
+    plan: unpackPlan(bytes.subarray(headBytes)),
     eventBits: Math.floor(digests / 2 ** 12),
     historyBits: digests % 2 ** 12,
     buildBits: head.getUint16(4),
     witnessBits: head.getUint16(6),
+    ...(headBytes === HEAD_BYTES && head.getUint16(8) !== 0 && { platformBits: head.getUint16(8) }),
   }
 }
 

@@ -1,11 +1,13 @@
 /** Makes the token of a plan and its run, and finds the plan of a token. */
+import { createHash } from 'node:crypto'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { encodeTokenWithinLimits, VIOLATION_BIT, witnessBitsOf } from '../../stored/tokens/token.ts'
 import { decodeToken } from '../../stored/tokens/decode-token.ts'
-import { hasCredential } from '../../base/secrets/secrets.ts'
+import { holdsCredential, withReferences } from '../../service/hosting/secrets/secret-references.ts'
+import { PLATFORM_BITS, platformOf } from '../../stored/platform.ts'
 import { buildId } from '../../stored/build-id.ts'
 import { planProblem } from '../../stored/plans/plan-problems.ts'
 import { runPlan } from '../run-plan.ts'
@@ -13,15 +15,27 @@ import { isReleasedToken, resolveReleasedToken, withFittingTiming } from '../../
 import { buildBitsOf, type Release, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
 import type { Digests } from '../../plan/digests.ts'
 
-const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slice(-5), 16)
-const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.slice(-3), 16)
+const eventBitsOf = ({ events }: Pick<Digests, 'events'>): number => Number.parseInt(events.slice(-5), 16)
+const historyBitsOf = ({ history }: Pick<Digests, 'history'>): number => Number.parseInt(history.slice(-3), 16)
 
 /** The plan in a token has one more field, which is as in `PlanFile`. */
 type PinnedPlan = Plan & { readonly unfired?: readonly number[] }
 
 /**
- * The token of a plan that shows `finding` when run. Tokens are shared, and nobody sees what they contain. So there is
- * none for a recording, or for generated input that contains a secret. A plan of many megabytes has none either.
+ * With the digests of the run, anybody could test a guess of the secret in its input. The start of a token names its run
+ * folder, so those bits still differ from plan to plan.
+ */
+function digestsOfPlan({ operations, faults, rootKey }: Plan): Pick<Digests, 'events' | 'history'> {
+  const ids = [operations, faults].map(elements => elements.map(({ id }) => id))
+  const digest = createHash('sha256')
+    .update(JSON.stringify([rootKey, ids]))
+    .digest('hex')
+  return { events: digest.slice(0, 16), history: digest.slice(16) }
+}
+
+/**
+ * The token of a plan that shows `finding` when run. Tokens are shared, and nobody sees what they contain. So a token
+ * only refers to the secrets in its input, and there is none for a recording. A plan of many megabytes has none either.
  */
 export function tokenOf(
   plan: Plan,
@@ -29,15 +43,19 @@ export function tokenOf(
   finding: Finding | undefined,
   unfired: readonly number[] = [],
 ): string | undefined {
-  if (plan.served !== undefined || hasCredential(plan.operations)) return undefined
-  const pinned: PinnedPlan = unfired.length === 0 ? plan : { ...plan, unfired }
+  if (plan.served !== undefined) return undefined
+  const operations = withReferences(plan.workload, plan.operations)
+  if (holdsCredential(operations)) return undefined
+  const pinned: PinnedPlan = { ...plan, operations, ...(unfired.length > 0 && { unfired }) }
+  const stored = operations === plan.operations ? digests : digestsOfPlan(pinned)
   const content = {
     plan: pinned,
     witnessBits:
       finding === undefined ? 0 : witnessBitsOf(finding.anomaly) | (finding.status === 'bad' ? VIOLATION_BIT : 0),
-    eventBits: eventBitsOf(digests),
-    historyBits: historyBitsOf(digests),
+    eventBits: eventBitsOf(stored),
+    historyBits: historyBitsOf(stored),
     buildBits: buildBitsOf(buildId()),
+    platformBits: PLATFORM_BITS,
   }
   return encodeTokenWithinLimits(content)
 }
@@ -48,6 +66,8 @@ export interface ResolvedToken {
   /** The token without white space and other traces of copying. */
   readonly token: string
   readonly isOfThisBuild: boolean
+  /** Where the token was made; undefined if it does not say so. */
+  readonly platform: string | undefined
   /** The release that made the token, if any did. */
   readonly release: Release | undefined
   /** Set for tokens that show an allowed anomaly: returns true for that anomaly. */
@@ -70,7 +90,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   const token = text.replace(/\s+/g, '')
   // The engine of the first release reads its own tokens. They are never of this build.
   const content = isReleased
-    ? { ...(await resolveReleasedToken(text, workloads)), buildBits: undefined }
+    ? { ...(await resolveReleasedToken(text, workloads)), buildBits: undefined, platformBits: 0 }
     : { ...decodeToken(token), token }
   const { unfired, ...plan }: PinnedPlan = content.plan
   const problem = planProblem(plan)
@@ -88,6 +108,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
     ...(Array.isArray(unfired) && { unfired }),
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
+    platform: platformOf(content.platformBits ?? 0),
     release: content.buildBits === undefined ? content.release : releaseOfBuildBits(content.buildBits),
     ...(witnessBits === 0
       ? {}

@@ -3,7 +3,7 @@
  * input without faults. A serial reference run gets the records one at a time, and the first such run is called the
  * baseline here. Each reference run starts a process, so its result is cached for the whole sweep.
  */
-import { masked } from '../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import { msToUs } from '../../base/time.ts'
 import { count } from '../../base/text/words.ts'
 import { commitOrder, repeatedOrder } from '../../service/verdict/baseline/commit-order.ts'
@@ -270,7 +270,7 @@ function maskedAsJson({ baseline, state, variantRejection, ...rest }: ServiceCom
   const { problem, notes } = baseline
   const withoutSecrets = {
     ...rest,
-    baseline: { ...baseline, ...masked({ problem, notes }) },
+    baseline: { ...baseline, ...maskedSentences({ problem, notes }) },
     ...masked({ state, variantRejection }),
   }
   return JSON.parse(JSON.stringify(withoutSecrets)) as ServiceComparison

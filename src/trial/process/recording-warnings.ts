@@ -20,13 +20,13 @@ export const harnessLimitsHit = (plan: Plan): readonly string[] =>
  * Warns of secrets in Kafka records and database statements. Those stay unmasked, since the service reads them back.
  */
 export function secretsInData(plan: Plan, service: Pick<CommandService, 'definition' | 'folder'>): readonly string[] {
-  const { settings, ofSamples } = projectSecrets(service.definition, service.folder)
+  const { settings, ofSamples, ofEnvironment } = projectSecrets(service.definition, service.folder)
   const data = Buffer.concat(
     eventsOf(plan).flatMap(event => (event.kind === 'data' ? Buffer.from(event.bytes, 'base64') : [])),
   )
   const sent = [
     ...settings.flatMap(({ name, value }) => distinctiveCredentialsIn(name, value).map(one => [name, one] as const)),
-    ...ofSamples,
+    ...[...ofSamples, ...ofEnvironment].map(({ name, value }) => [name, value] as const),
     ...eventsOf(plan).flatMap(({ credentials = [] }) => credentials),
   ].filter(([, credential]) => data.includes(credential))
   if (sent.length === 0) return []

@@ -2,7 +2,7 @@
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { masked } from '../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import { ExceededLimit } from '../../../workloads/outside.ts'
 import { limitedControlRuns } from '../run-plan.ts'
 import {
@@ -48,7 +48,7 @@ export async function whyDropped(workload: SimulatedService, name: string, isBri
   const runsOf = (one: SimulatedService) => limitedControlRuns(baselinePlan(one, 1), one, {})
   const reason = await withMaskedErrors(baselinePlan(workload, 1), workload, async () => {
     try {
-      return masked(await workload.variants!.whyDropped(name, runsOf, isBrief))
+      return maskedSentences(await workload.variants!.whyDropped(name, runsOf, isBrief))
     } catch (error) {
       if (error instanceof ExceededLimit) return error.message
       throw error

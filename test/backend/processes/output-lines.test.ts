@@ -34,7 +34,7 @@ it('reports a long line once, before it ends', async () => {
 
 it('masks a secret across either cut', async () => {
   const secret = 'Zq7Xw9Kp2Lm4Vb8N'
-  addSecret('KEY', secret)
+  addSecret({ name: 'KEY', value: secret, source: 'environment' })
   const [line] = await linesOf(`${' '.repeat(MAX_LINE_LENGTH - 2)}Zq`, secret.slice(2), ' '.repeat(MAX_READ_LENGTH))
   expect(line?.trim()).toBe('[K')
   const colours = '\u001B[0m'.repeat(MAX_READ_LENGTH / 4 - 2)

@@ -37,7 +37,7 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
   }
 
   it('ends with its exit code, its masked output, and without what it has left running', async () => {
-    addSecret('API_KEY', 'sk-12345678')
+    addSecret({ name: 'API_KEY', value: 'sk-12345678', source: 'environment' })
     const { group, lines } = start('sh', '-c', 'sleep 60 & echo $$; printf "key sk-12345678"; exit 3')
     expect(await group.ended).toEqual({ reason: 'exit code 3' })
     expect(lines[1]).toBe('key [API_KEY]')

@@ -18,7 +18,7 @@ import { emptyFolder, ENTRY, paste, removeFolders, trialAfter } from '../run-cli
 afterAll(removeFolders)
 afterEach(() => void vi.restoreAllMocks())
 
-const tokensIn = (text: string): string[] => text.match(/\bt5\w{40,}/g) ?? []
+const tokensIn = (text: string): string[] => text.match(/\bt6\w{40,}/g) ?? []
 const hasWhatIf = (page: string): boolean =>
   'whatIf' in JSON.parse(readFileSync(join(dirname(page), 'report.json'), 'utf8'))
 

@@ -24,6 +24,6 @@ it("keeps the project's frames of a traceback, and the lines after its exception
 })
 
 it('shows the end of a process that has logged no error, and masks it', () => {
-  addSecret('TOKEN', 'hunter2-of-parcels')
+  addSecret({ name: 'TOKEN', value: 'hunter2-of-parcels', source: 'environment' })
   expect(ended('panic: bad token hunter2-of-parcels').join()).toMatch(/^panic: (?!.*hunter2)/)
 })

@@ -154,7 +154,7 @@ it('sees a header that is read from a copy, as NestJS makes one', () => {
 it('puts no secret into a record', () => {
   const body = "if (headers.token === 'x9-the-very-secret') write('table a', e.id)"
   expect(learned(body).hasEffect).toBe(true)
-  addSecret('API_TOKEN', 'x9-the-very-secret')
+  addSecret({ name: 'API_TOKEN', value: 'x9-the-very-secret', source: 'environment' })
   expect(JSON.stringify(learned(body).code)).not.toContain('x9-the-very-secret')
 })
 

@@ -61,7 +61,7 @@ describe('a token', () => {
     expect(corpus.length).toBeGreaterThan(100)
     for (const plan of corpus) {
       const token = encodeToken({ plan, ...digests })
-      expect(token).toMatch(/^t5[0-9A-Za-z]+$/)
+      expect(token).toMatch(/^t6[0-9A-Za-z]+$/)
       const { plan: read, ...rest } = decodeToken(token)
       expect(read).toEqual(asData(plan))
       expect(rest).toEqual(digests)

@@ -28,7 +28,7 @@ async function detailsOf(options: ServiceOptions): Promise<string[]> {
 }
 
 it('shows the response of another host, without secrets', LONG, async () => {
-  addSecret('PARTNER', 'DUMMY-of-env')
+  addSecret({ name: 'PARTNER', value: 'DUMMY-of-env', source: 'environment' })
   const [details] = await detailsOf({
     name: 'mailer',
     entry: '../../service/programs/mailer.cjs',
@@ -53,7 +53,7 @@ it('shows the headers of a request that the service gets, and its response', LON
 })
 
 it('shows no part of a secret in a response that is cut, compressed or binary', () => {
-  addSecret('PARTNER', 'DUMMY-of-env')
+  addSecret({ name: 'PARTNER', value: 'DUMMY-of-env', source: 'environment' })
   expect(masked(shownBody({ body: `${' '.repeat(MAX_BODY - 7)}DUMMY-of-env` })).trim()).toBe('[PARTNER]…')
   expect(masked(shownBody({ body: '{"token":"DUMMY-o', isComplete: false }))).toBe('{"token":"[PARTNER]…')
   expect(shownBody({ headers: { 'content-encoding': 'gzip' }, body: 'DUMMY' })).not.toContain('DUMMY')

@@ -1,13 +1,12 @@
 /** Tests that a token gives back the plan of a run, and that tokens of the released build still do. */
 import { createHash } from 'node:crypto'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { elementsOf, keepElements } from '../../../src/plan/shrink/elements.ts'
 import { withExplicitChoices } from '../../../src/plan/explicit-choices.ts'
 import { MAX_UNPACKED_BYTES } from '../../../src/stored/tokens/pack-plan.ts'
 import { encodeToken } from '../../../src/stored/tokens/token.ts'
 import { reproduceLines } from '../../../src/replay/reproduce-lines.ts'
-import { addSecret, forgetSecrets } from '../../../src/base/secrets/secrets.ts'
 import { resolveToken, tokenOf } from '../../../src/trial/input/resolve-token.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
@@ -56,28 +55,6 @@ it('no token is made that could not be read', LONG, async () => {
     expect(tokenOf(plan, DIGESTS, BAD) === undefined).toBe(true)
   const token = encodeToken({ plan: inflating, eventBits: 0, historyBits: 0, buildBits: 0, witnessBits: 0 })
   await expect(resolveToken(token, []).then(() => 'read')).rejects.toMatchObject({ code: 'token' })
-})
-
-it('a plan whose input contains a secret has no token', () => {
-  onTestFinished(forgetSecrets)
-  const plan = drawn(1)
-  const operations = plan.operations.map(one => ({ ...one, key: 'sk_9fQ2xLw7Zp' }))
-  addSecret('API_KEY', 'sk_9fQ2xLw7Zp')
-  expect(tokenOf(plan, DIGESTS, BAD)).toBeDefined()
-  expect(tokenOf({ ...plan, operations } as typeof plan, DIGESTS, BAD)).toBeUndefined()
-})
-
-it.each([
-  ['DB_NAME', 'members', 'POST /members', true],
-  ['ACCOUNTS_URL', 'http://accounts:80/api/v1/new-members', 'POST /api/v1/new-members', true],
-  ['DB_PASSWORD', 'swordfish', 'POST /login/swordfish', false],
-  ['HOOK_PATH', '/hooks/9fQ2xLw7Zp', 'POST /hooks/9fQ2xLw7Zp', false],
-  ['ACCOUNT', '4711081542', 'POST /accounts/4711081542', false],
-])('with %s=%s, a plan with %s has a token: %s', (name, value, route, hasToken) => {
-  onTestFinished(forgetSecrets)
-  addSecret(name, value)
-  const operations = [{ id: 0, at: 0, client: 'caller', f: 'request', route }] as const
-  expect(tokenOf({ ...drawn(1), operations }, DIGESTS, BAD) !== undefined).toBe(hasToken)
 })
 
 it('a token names the allowed anomaly that it was made to show', async () => {

@@ -65,7 +65,7 @@ describe('a token of a client that was wrong', () => {
       () => '',
       (error: Error) => error.message,
     )
-    token = /\bt5\w{40,}/.exec(message)?.[0] ?? message
+    token = /\bt6\w{40,}/.exec(message)?.[0] ?? message
   })
 
   it('is valid with the fixed client, although its digests are others', LONG, async () => {

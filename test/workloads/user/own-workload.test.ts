@@ -24,7 +24,7 @@ async function failureOf(run: Promise<unknown>): Promise<string> {
 }
 
 /** A token, or the plan file that takes its place. */
-const tokenIn = (message: string): string => /\bt5\w{40,}|[^\s']+\.trial\.json/.exec(message)?.[0] ?? ''
+const tokenIn = (message: string): string => /\bt6\w{40,}|[^\s']+\.trial\.json/.exec(message)?.[0] ?? ''
 
 describe('a consumer that keeps its offsets in its own database', () => {
   it(

@@ -67,11 +67,10 @@ export function callingStack(): string {
   return String(holder.stack)
 }
 
-/** Folder of the file that has made the current call; '' if it is not known. */
-export function callingFolder(): string {
-  const place = userPlace(callingStack())
-  return place === undefined ? '' : dirname(place.path)
-}
+/** The file that has made the current call; '' if it is not known. */
+export const callingFile = (): string => userPlace(callingStack())?.path ?? ''
+
+export const folderOfFile = (file: string): string => file && dirname(file)
 
 /** Line of the current call in users' code, `billing.ts:48`. The path begins at `folder`. */
 export function callingLine(folder: string, stack = callingStack()): string | null {

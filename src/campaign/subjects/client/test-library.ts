@@ -8,7 +8,7 @@ import { describeConditions } from '../../../plan/conditions/describe-conditions
 import { trialCommand } from '../../../replay/shell-command.ts'
 import type { ReportedFailure } from '../../../replay/run-store/report-failure.ts'
 import { prepareOut } from '../../../replay/run-store/write-artifacts.ts'
-import { masked } from '../../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../../base/secrets/secrets.ts'
 import { unshrunk } from '../../../trial/shrink-failure.ts'
 import { writeReport } from '../process/campaign/sweep-reports.ts'
 import type { LibraryRequest } from './library-request.ts'
@@ -26,7 +26,7 @@ export async function testLibrary(
 ) {
   const warned = new Set<string>()
   const network = await chooseLibraryNetwork(request.switches, sentence => {
-    if (!warned.has(sentence)) output.warn(`warning: the client: ${masked(sentence)}`)
+    if (!warned.has(sentence)) output.warn(`warning: the client: ${maskedSentences(sentence)}`)
     warned.add(sentence)
   })
   if (request.writesReports) prepareOut(request.out)
@@ -70,7 +70,7 @@ export async function testLibrary(
   return {
     name: lastRun?.software.join(' and ') || subject.name,
     verdict,
-    reason: masked(reason),
+    reason: maskedSentences(reason),
     reasonCode,
     sweep,
     conditions: subject.conditions,

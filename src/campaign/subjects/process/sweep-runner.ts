@@ -4,7 +4,7 @@
  * serve for comparison (the baseline and the reference runs). Each input variant has its own `SweepRunner`.
  */
 import { inVariant } from '../../../../workloads/in-variant.ts'
-import { masked } from '../../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../../base/secrets/secrets.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
@@ -107,7 +107,7 @@ export class SweepRunner {
     const run = () => references.runWithAllInput({ ...commonOptions, baseline: this.baseline, batches })
     const { plan } = processPlan(service, { ...commonOptions, experiments: batches.length, input: batches })
     return withMaskedErrors(plan, workload, async () =>
-      masked(await service.varied!.whyDropped(service.schemas, this.baselineReference!, run)),
+      maskedSentences(await service.varied!.whyDropped(service.schemas, this.baselineReference!, run)),
     )
   }
 

@@ -1,7 +1,7 @@
 /** Follows the runs of a service's trial with its share of the probes, and with faults on the error paths they show. */
 import type { ReasonCode } from '../../../../checkers/catalogue/reason-codes.ts'
 import { coded } from '../../../../checkers/verdict.ts'
-import { masked } from '../../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../../base/secrets/secrets.ts'
 import { byBrokenKinds, type FoundRisk } from '../../../plan/conditions/broken-kinds.ts'
 import { type Execute, RiskSearch } from '../../../plan/conditions/risk-search.ts'
 import { countsAs, type ListedRun, type RunEntry } from '../../../plan/conditions/run-list.ts'
@@ -112,7 +112,7 @@ export class TrialProbes {
     if (open === undefined || run.summary.verdict !== 'valid' || run.failed !== undefined) return run
     const { reason = 'a run had a violation that could not be reported', reasonCode = 'trial-error' } = open
     const origin = originOf({ seed: this.runs.seedOf(open), choice: this.runs.choiceOf(open) }, options, workload)
-    const why = coded(reasonCode as ReasonCode, masked(reason))
+    const why = coded(reasonCode as ReasonCode, maskedSentences(reason))
     // The token of the valid run would not repeat the probe.
     return { ...run, summary: { ...run.summary, verdict: 'unknown', ...why, origin, token: undefined } }
   }

@@ -16,7 +16,6 @@ import { FIRST_ID } from '../../side-effects.ts'
 import type { EntityDefinition, EntityStep, RecordStep, RequestStep, StoredStep, SampleStep } from './definition.ts'
 import { numberSteps } from './step-lists.ts'
 import { checkReferences, checkStep, checkStepData } from './step-problems.ts'
-import { refuseCredentials } from './value-rules.ts'
 import type { ResolvedService } from '../resolved-service.ts'
 import { loadedSamplesOf, sampleStepsOf } from '../feeds/samples/sampled-input.ts'
 import { below, draw32 } from '../../../base/random.ts'
@@ -133,7 +132,6 @@ function generateStep(
       'topic' in step
         ? { ...common, f: 'send', topic: step.topic, partition: null, key, ...toFeed(feedIndex) }
         : { ...common, f: 'request', route: routeOfStep(stored, FIRST_ID + id, key) }
-    refuseCredentials(service, stored)
     checkStepData(service, operation, loadData(common.input.data))
     return operation
   })

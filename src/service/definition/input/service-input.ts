@@ -20,7 +20,7 @@ import { findRequest, requestOf } from '../../hosting/requests/http-messages.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import type { StoredStep } from './definition.ts'
 import { generateEntity, type InputDefinition } from './generate-entity.ts'
-import { checkIds, refuseCredentials } from './value-rules.ts'
+import { checkIds } from './value-rules.ts'
 import type { RecordData } from '../feeds/definition.ts'
 import { hasOldDates, withOldDates } from '../feeds/old-dates.ts'
 import { generateCall, storedCall } from '../../hosting/api/draw-calls.ts'
@@ -71,7 +71,6 @@ function generateSend(service: InputDefinition, send: SendOperation, seed: strin
   })
   return map(generated, parts => {
     if (Object.keys(parts).length === 0) return parts
-    refuseCredentials(service, parts)
     const record = wholeRecord(service, send, loadData(storeData(parts)))
     encodePart(schemas, feed.name, 'value', record.value)
     checkIds(definition, id, parts, feed.checked === false ? undefined : record)
@@ -86,7 +85,6 @@ function generateBody(service: InputDefinition, operation: RequestOperation, see
   if (request === undefined) return constant({})
   return map(generateRecord({ value: request.body }, { id, key: null, seed, textOfKey: () => null }), parts => {
     if (parts.value === undefined) return parts
-    refuseCredentials(service, parts)
     checkIds(definition, id, parts, request.checked === false ? undefined : requestOf(request, id, parts.value))
     return parts
   })

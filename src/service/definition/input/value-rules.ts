@@ -1,6 +1,6 @@
 /**
  * Checks each generated input record or request. It must contain its id, by which the verdict finds its side effects.
- * It must not contain the id of another input, or a credential, which replay tokens would then expose.
+ * It must not contain the id of another input.
  */
 import type { RecordParts } from '../../../../workloads/user/input/record-parts.ts'
 import { UnusableValue } from '../../../../workloads/user/input/store-input.ts'
@@ -9,9 +9,6 @@ import { followsIds } from '../resolve-service.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
-import { credentialsOfFolder } from '../../hosting/env-files.ts'
-import type { InputDefinition } from './generate-entity.ts'
-import type { TopicSchemas } from '../../hosting/registry/topic-schemas.ts'
 
 /**
  * A margin for further ids: more than a plan's bursts and broken records, or all experiments with one process, need.
@@ -35,22 +32,4 @@ export function checkIds(definition: ServiceDefinition, id: number, generated: R
     throw new Error(
       `${showData(generated)} lacks its id ${id}; ` + 'put the id into the data or a header, or set `checked: false`',
     )
-}
-
-const credentials = new WeakMap<TopicSchemas, ReturnType<typeof credentialsOfFolder>>()
-
-/**
- * Refuses generated data with a credential. Tokens store the data and are shared, and masking it would change the run.
- * @throws Error
- */
-export function refuseCredentials({ schemas, folder }: InputDefinition, generated: RecordParts): void {
-  // The cache is keyed by `schemas`, which is new whenever the definition is loaded, so the files are then read again.
-  if (!credentials.has(schemas)) credentials.set(schemas, credentialsOfFolder(folder))
-  const text = toJson(generated, textOfBytes)
-  for (const [name, value] of credentials.get(schemas)!)
-    if ([JSON.stringify(value).slice(1, -1), encodeURIComponent(value)].some(form => text.includes(form)))
-      throw new Error(
-        `it contains the value of ${name}, which every token would then have; ` +
-          'use fixed `headers` of the feed or entity, or give the service a dummy in `env`',
-      )
 }

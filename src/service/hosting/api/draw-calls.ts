@@ -18,7 +18,7 @@ import { map, type Shrinkable } from '../../../base/shrinkable.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { WorkloadDraft, WorkloadShape } from '../../../config/workload.ts'
 import type { InputDefinition } from '../../definition/input/generate-entity.ts'
-import { checkIds, refuseCredentials } from '../../definition/input/value-rules.ts'
+import { checkIds } from '../../definition/input/value-rules.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import { apiOf, asJson, type CallOperation, type StoredCall } from './service-api.ts'
@@ -122,7 +122,6 @@ export function generateCall(service: InputDefinition, operation: CallOperation,
     if (containsArbitrary(given)) throw new Error(`it has an arbitrary in a field; ${NESTED_ARBITRARY}`)
     refuseLostContent({ argument: given })
     const value = asJson(given)
-    refuseCredentials(service, { value: [value] })
     checkIds(definition, id, { value: [value] }, undefined)
     return { ...operation, input: { data: storeData({ ...storedCall(operation), value }), seed } }
   }) satisfies Shrinkable<CallOperation>

@@ -19,7 +19,6 @@ import { needsClientEnds, trialCheckers } from '../../../../workloads/user/scrip
 import { withRecheck } from '../../../../workloads/user/scripts/recheck.ts'
 import { recordedStats, withoutRecorded } from '../../../../workloads/user/scripts/run-checkers.ts'
 import { compareResults, runUserCheckers } from '../../../../workloads/user/scripts/user-check.ts'
-import { map } from '../../../base/shrinkable.ts'
 import { type SurveyedPoints, withViews } from '../../../config/injection-point.ts'
 import { isModuleOperation, type WorkloadInput } from '../../../config/input.ts'
 import type { OperationDraft, PlanOperation, WorkloadDraft } from '../../../config/workload.ts'
@@ -27,7 +26,6 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
 import { sourceOf } from '../injection/input-steps.ts'
 import type { InputDefinition } from '../../definition/input/generate-entity.ts'
-import { refuseCredentials } from '../../definition/input/value-rules.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { appliedConditions } from '../../verdict/accounting/applied-conditions.ts'
 import { hasOnlyOperations } from './definition.ts'
@@ -115,15 +113,10 @@ function withDrawn({ hosts }: GeneratedClients, draft: WorkloadDraft, drawn: rea
   return { ...draft, operations: [...others, ...added].sort((a, b) => a.at - b.at) }
 }
 
-function operationsOf(module: Module): GeneratedOperations {
-  const { clients } = module
+function operationsOf({ clients }: Module): GeneratedOperations {
   const input = singleInput(
     clients.owner,
-    (operation, seed) =>
-      map(generateOperation(clients, sourceOf(operation), operation.id, seed), parts => {
-        refuseCredentials(module, parts)
-        return parts
-      }),
+    (operation, seed) => generateOperation(clients, sourceOf(operation), operation.id, seed),
     'an operation of',
   )
   return { ...input, added: (name, id, seed) => storedOperation(clients, name, id, seed) }

@@ -5,7 +5,7 @@
  */
 import { type Outside, OutsideKey } from '../../../../workloads/outside.ts'
 import { followClientIds } from '../../../backend/served/early-timeouts.ts'
-import { addCredential } from '../../../base/secrets/secrets.ts'
+import { RunCredentials } from '../secrets/run-credentials.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
 import { type Chunk, chunkFrame } from '../../../simulator/api/network.ts'
@@ -99,7 +99,7 @@ class CommandProcess implements ServiceProcess {
   receive(event: RecordedEvent): void {
     const { surroundings, pipes } = this
     const { env } = surroundings
-    for (const [name, value] of event.credentials ?? []) addCredential(name, value)
+    if (event.credentials !== undefined) new RunCredentials().add(event.credentials)
     if (!env.isAlive || event.incarnation !== env.incarnation) return
     switch (event.kind) {
       case 'open': {

@@ -7,7 +7,7 @@ import { declaredCredentialsIn, secretsIn, type SettingValue } from '../../../ba
 import { isEnvFile, isExampleFile } from '../../../base/secrets/env-file.ts'
 import { LimitError, warnOfSkipped } from '../../../base/files/input-limits.ts'
 import { onReload } from '../../../base/runtime/reload.ts'
-import { addCredential } from '../../../base/secrets/secrets.ts'
+import { addSecret, type KnownSecret, type SecretSource } from '../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { ComposeProject, servicesIn } from '../../../formats/compose-services.ts'
 import { assignmentsIn, unexpanded, upToClosingQuote } from '../../../formats/env-file.ts'
@@ -26,8 +26,15 @@ const CONFIG_FILE = /^(?!package\.|pyproject\.|.*-lock\.).*\.(?:ya?ml|json|prope
 const MAX_JSON_LENGTH = 100_000
 const IF_SKIPPED = 'its secrets are not masked'
 
-export const settingsOf = (pairs: readonly Pair[], isPrivate: boolean): readonly SettingValue[] =>
-  pairs.map(([name, value]) => ({ name, value, isPrivate }))
+export interface FoundSetting extends SettingValue {
+  readonly source: SecretSource
+}
+
+export const settingsOf = (pairs: readonly Pair[], source: SecretSource, isPrivate: boolean): readonly FoundSetting[] =>
+  pairs.map(([name, value]) => ({ name, value, source, isPrivate }))
+
+export const secretsOf = (setting: FoundSetting): readonly KnownSecret[] =>
+  secretsIn(setting).map(value => ({ name: setting.name, value, source: setting.source }))
 
 const assignedIn = (text: string): readonly Pair[] =>
   assignmentsIn(text).map(one => [one.name, unexpanded(upToClosingQuote(one))])
@@ -39,8 +46,8 @@ const assignedIn = (text: string): readonly Pair[] =>
 export function settingsInFolder(
   folder: string,
   skipped: readonly string[],
-): Record<'written' | 'resolved' | 'readings', readonly SettingValue[]> {
-  const documents: YamlNode[] = []
+): Record<'written' | 'resolved' | 'readings', readonly FoundSetting[]> {
+  const documents = new Map<string, readonly YamlNode[]>()
   const envFiles: string[] = []
   const names = entriesOf(folder).map(({ name }) => name)
   const written = names.sort().flatMap(name => {
@@ -48,22 +55,27 @@ export function settingsInFolder(
     if (isExampleFile(name) || skipped.includes(path) || !isPlainFile(path)) return []
     if (isEnvFile(name)) {
       envFiles.push(path)
-      return settingsOf([...new Map(assignedIn(envTextAt(path) ?? ''))], true)
+      return settingsOf([...new Map(assignedIn(envTextAt(path) ?? ''))], `file:${path}`, true)
     }
     if (!CONFIG_FILE.test(name)) return []
-    const pairs = unlessRefused(() => pairsIn(path, documents))
-    return settingsOf(pairs.map(withDefaults), false)
+    const own: YamlNode[] = []
+    documents.set(path, own)
+    return settingsInFile(path, own)
   })
   return {
     written,
-    readings: settingsOf(envFiles.flatMap(readingsAt), true),
-    resolved: documents.flatMap(one =>
-      settingsOf(
-        unlessRefused(() => composeVariables(one)),
-        false,
-      ),
-    ),
+    readings: envFiles.flatMap(path => settingsOf(readingsAt(path), `file:${path}`, true)),
+    resolved: [...documents].flatMap(([path, own]) => {
+      const variables = own.flatMap(one => unlessRefused(() => composeVariables(one)))
+      return settingsOf(variables, `file:${path}`, false)
+    }),
   }
+}
+
+/** @param documents receives the parsed documents if the file is YAML */
+function settingsInFile(path: string, documents: YamlNode[] = []): readonly FoundSetting[] {
+  const pairs = unlessRefused(() => pairsIn(path, documents))
+  return settingsOf(pairs.map(withDefaults), `file:${path}`, false)
 }
 
 const noted = new Set<string>()
@@ -74,9 +86,7 @@ export function noteFileRead(path: string): void {
   if (!CONFIG_FILE.test(basename(path)) || noted.has(path)) return
   noted.add(path)
   if (isExampleFile(path) || path.split(sep).includes('node_modules')) return
-  const pairs = unlessRefused(() => pairsIn(path, []))
-  for (const setting of settingsOf(pairs.map(withDefaults), false))
-    for (const secret of secretsIn(setting)) addCredential(setting.name, secret)
+  settingsInFile(path).flatMap(secretsOf).forEach(addSecret)
 }
 
 /** Replaces placeholders by their defaults. Spring writes `${NAME:default}`, and Compose `${NAME:-default}`. */
@@ -84,7 +94,6 @@ const withDefaults = ([name, value]: Pair): Pair => [name, value.replace(/\$\{[\
 
 const read = (path: string): string => withPlainLines(readText(path, IF_SKIPPED) ?? '')
 
-/** @param documents receives the parsed documents if the file is YAML */
 function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
   const text = read(path)
   if (path.endsWith('.properties')) {

@@ -5,7 +5,8 @@
  * secrets.
  */
 import { FAILURE_WORD } from '../../definition/failure-names.ts'
-import { formsOf, MIN_LENGTH, type SecretForm } from '../../../base/secrets/secret-forms.ts'
+import { isSecretName } from '../../../base/secrets/env-file.ts'
+import { formsOf, isOrdinaryPathOf, MIN_LENGTH, type SecretForm } from '../../../base/secrets/secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../../base/secrets/spellings.ts'
 import { idsIn, withoutIds } from '../../side-effects.ts'
 
@@ -18,6 +19,9 @@ interface Secret extends SecretForm {
   readonly name: string
   /** The text with which the secret's mask begins. */
   readonly label: string
+  readonly mask: string
+  /** An ordinary path is a secret only as a part of its URL, so only in calls to this host. */
+  readonly host?: string
 }
 
 export const MASK = /\[[a-z_][\w.~:-]*\]/i
@@ -43,7 +47,8 @@ export class Masks {
     for (const [name, value] of secrets) this.add(name, value)
   }
 
-  add(name: string, value: string): void {
+  /** @param isShown tells which forms are not hidden. Their masks are still revealed, since stored runs have them. */
+  add(name: string, value: string, isShown: (text: string) => boolean = () => false): void {
     const { labels, counts, visible } = this
     for (const form of namedForms(value)) {
       const text = Buffer.from(form.text).toString('latin1')
@@ -59,22 +64,30 @@ export class Masks {
       // Masks that differ only in an id or a leading slash share a label, but masks of other spellings cannot.
       while (labels.has(label)) label += '_'
       labels.add(label)
-      const secret = { ...form, label, name }
+      const isOrdinary = form.isOrdinaryPath === true && !isSecretName(name)
+      const secret = { ...form, label, name, mask, ...(isOrdinary && { host: URL.parse(value)?.host ?? '' }) }
       this.secrets.push(secret)
-      this.search.add(secret)
+      if (!isShown(form.text)) this.search.add(secret)
+      if (isOrdinary || isShown(form.text)) this.masks.delete(text)
     }
   }
 
-  /** @param otherMask makes masks that `reveal` cannot undo, from the text as it stands there and the secret's name */
-  hide(text: string, otherMask?: (secret: string, name: string) => string): string {
+  /**
+   * @param otherMask makes masks that `reveal` cannot undo, from the text as it stands there and the secret's name
+   * @param host the host of the call, if the text is its path
+   */
+  hide(text: string, otherMask?: (secret: string, name: string) => string, host?: string): string {
     let shown = ''
     let end = 0
     for (let found = this.search.next(text, 0); found; found = this.search.next(text, Math.max(end, found.at + 1))) {
       const { at, matches } = found
-      const [match] = matches.filter(one => isWhole(text, at, one)).sort((a, b) => b.end - a.end)
+      const [match] = matches
+        .filter(one => (one.host ?? host) === host && isWhole(text, at, one))
+        .sort((a, b) => b.end - a.end)
       if (match === undefined) continue
       const secret = text.slice(at, match.end)
-      const mask = otherMask?.(secret, match.name) ?? this.masks.get(secret) ?? spelledMask(match, match.spelling)
+      const plainMask = this.masks.get(secret) ?? (secret === match.text ? match.mask : undefined)
+      const mask = otherMask?.(secret, match.name) ?? plainMask ?? spelledMask(match, match.spelling)
       const before = text.slice(Math.max(0, at - ID_CONTEXT), at)
       const after = text.slice(match.end, match.end + ID_CONTEXT)
       // A match stays unmasked if its mask would destroy an id, as the secret `order-1` would in `order-1000001`.
@@ -124,7 +137,7 @@ function namedForms(value: string): readonly Form[] {
     [path, '.path'],
     [value, ''],
   ])
-  return [...formsOf(value), { text: path, isEmbedded: false }]
+  return [...formsOf(value), { text: path, isEmbedded: false, isOrdinaryPath: isOrdinaryPathOf(value, path) }]
     .filter(({ text }) => text !== `${path}/`)
     .map(form => ({ ...form, part: parts.get(form.text) ?? '.part' }))
 }

@@ -4,34 +4,52 @@
  */
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { bytesOf } from '../../../../workloads/user/input/stored-data.ts'
+import { credentialsIn, declaredCredentialsIn } from '../../../base/secrets/credentials.ts'
+import { secretsFromEnvironment, secretsOfOptions } from '../../../base/secrets/environment.ts'
 import {
-  credentialsIn,
-  declaredCredentialsIn,
-  secretsIn,
-  type SettingValue,
-} from '../../../base/secrets/credentials.ts'
-import { addSecret, keepVisible } from '../../../base/secrets/secrets.ts'
+  addSecret,
+  declareHarmless,
+  isDeclaredHarmless,
+  keepVisible,
+  type KnownSecret,
+  type SecretSource,
+} from '../../../base/secrets/secrets.ts'
 import { SCRAM_PASSWORD } from '../../../kafka/wire/sasl/authentication.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../../definition/definition.ts'
 import { envFilesOfProgram } from '../env-files.ts'
 import { secretsOfSamples } from '../../definition/feeds/samples/sample-secrets.ts'
 import { loadedSamplesOf } from '../../definition/feeds/samples/sampled-input.ts'
+import { inheritedVariables } from '../process/usual-variables.ts'
 import { repositoryOf } from '../project-files.ts'
 import { declaredIn } from './http-credentials.ts'
-import { settingsInFolder, settingsOf } from './file-settings.ts'
+import { type FoundSetting, secretsOf, settingsInFolder, settingsOf } from './file-settings.ts'
 import { Masks } from './masks.ts'
+import { noteFolderOf } from './secret-references.ts'
 
 export interface ProjectSecrets {
-  readonly settings: readonly SettingValue[]
-  readonly ofSamples: readonly Pair[]
+  readonly settings: readonly FoundSetting[]
+  readonly ofSamples: readonly KnownSecret[]
+  readonly ofEnvironment: readonly KnownSecret[]
   readonly masks: Masks
   /** The possible passwords. With SCRAM the server must prove that it knows the password, so it tries each of them. */
   readonly passwords: readonly string[]
 }
 
-type Pair = readonly [name: string, value: string]
-
 const CONFIG_FOLDERS = ['.', 'config', 'configs', 'conf', 'src/main/resources']
+
+/** A symbol stays in the copies of a definition, and is no field that a user could set. */
+const ENVIRONMENT = Symbol('the secrets that a definition takes from the environment')
+
+/**
+ * Adds what the definition takes from the machine's environment, for `projectSecrets`.
+ * @param options the definition as the user wrote it, without defaults and samples
+ * @param file the file with the definition, if it has one
+ */
+export function withEnvironment<T extends ServiceDefinition>(definition: T, options: object, file?: string): T {
+  const inherited = { ...inheritedVariables(process.env), JAVA_TOOL_OPTIONS: process.env['JAVA_TOOL_OPTIONS'] }
+  const ofOptions = definition.command === undefined ? [] : secretsOfOptions(inherited)
+  return { ...definition, [ENVIRONMENT]: [...secretsFromEnvironment(options, file), ...ofOptions] }
+}
 
 const known = new WeakMap<ServiceDefinition, ProjectSecrets>()
 
@@ -40,6 +58,7 @@ const known = new WeakMap<ServiceDefinition, ProjectSecrets>()
  * @param folder the folder of the config file
  */
 export function projectSecrets(definition: ServiceDefinition, folder: string): ProjectSecrets {
+  noteFolderOf(definition.name, folder)
   if (!known.has(definition)) known.set(definition, findSecrets(definition, folder))
   return known.get(definition)!
 }
@@ -51,38 +70,66 @@ function findSecrets(definition: ServiceDefinition, folder: string): ProjectSecr
   const programs = [definition, ...Object.values(definition.services ?? {})]
   const folders = new Set([...programs.flatMap(({ cwd = '.' }) => upFrom(resolve(folder, cwd))), resolve(folder)])
   const found = [...folders].flatMap(one => CONFIG_FOLDERS.map(inner => settingsInFolder(join(one, inner), samples)))
-  const envFiles = programs.map(program => envFilesOfProgram(program, folder))
+  const own = `definition:${definition.name}` as const
   // The first setting with a secret names its mask, and released tokens contain those names. New sources go last.
+  const written = found.flatMap(one => one.written)
+  const envFiles = programs.map(program => envFilesOfProgram(program, folder))
+  const ofEnvFiles = envFiles.flatMap(({ files }) => files)
   const settings = [
-    ...found.flatMap(({ written }) => written),
-    ...programs.flatMap(({ env = {} }) => settingsOf(Object.entries(env), false)),
+    ...written,
+    ...programs.flatMap(({ env = {} }) => settingsOf(Object.entries(env), own, false)),
     ...found.flatMap(({ resolved }) => resolved),
-    ...envFiles.flatMap(({ variables }) => settingsOf(Object.entries(variables), true)),
+    ...envFiles.flatMap(({ variables, files }) =>
+      Object.entries(variables).flatMap(pair => {
+        const { path } = files.findLast(({ assigned }) => assigned.some(([name]) => name === pair[0]))!
+        return settingsOf([pair], `file:${path}`, true)
+      }),
+    ),
     ...found.flatMap(({ readings }) => readings),
-    ...envFiles.flatMap(({ readings }) => settingsOf(readings, true)),
-    ...programs.flatMap(argumentsOf),
+    ...ofEnvFiles.flatMap(({ path, readings }) => settingsOf(readings, `file:${path}`, true)),
+    ...programs.flatMap(program => argumentsOf(program, own)),
   ]
+  const ofSettings = settings.flatMap(secretsOf)
   const ofSamples = inputs.flatMap(secretsOfSamples)
-  const secrets = settings.flatMap(setting => secretsIn(setting).map((value): Pair => [setting.name, value]))
-  const ofResponses = Object.values(definition.responses ?? {}).flatMap(body =>
-    typeof body === 'function' || body === undefined ? [] : declaredIn({ body: bytesOf(body) }),
-  )
-  for (const [name, value] of [...secrets, ...ofResponses]) addSecret(name, value)
+  const ofResponses = Object.values(definition.responses ?? {})
+    .flatMap(body => (typeof body === 'function' || body === undefined ? [] : declaredIn({ body: bytesOf(body) })))
+    .map(([name, value]): KnownSecret => ({ name, value, source: own }))
+  const ofEnvironment: readonly KnownSecret[] = Reflect.get(definition, ENVIRONMENT) ?? []
+  declareHarmless(definition.harmless ?? [], folder)
+  for (const secret of [...ofSettings, ...ofResponses, ...ofEnvironment]) addSecret(secret)
   const visible = [definition, ...definition.feeds, ...(definition.writes ?? [])].map(({ name }) => name)
-  if (secrets.length > 0) keepVisible(visible)
+  if (ofSettings.length + ofEnvironment.length > 0) keepVisible(visible)
   const passwords = settings.flatMap(({ name, value }) => credentialsIn(name, value))
   return {
     settings,
     ofSamples,
-    masks: new Masks([...secrets, ...ofSamples, ...ofResponses], visible),
-    passwords: [...new Set([SCRAM_PASSWORD, ...passwords, ...secrets.map(([, value]) => value)])],
+    ofEnvironment,
+    masks: masksOf([...ofSettings, ...ofSamples, ...ofResponses, ...ofEnvironment], definition, visible),
+    passwords: [...new Set([SCRAM_PASSWORD, ...passwords, ...ofSettings.map(({ value }) => value)])],
   }
 }
 
+function masksOf(
+  secrets: readonly KnownSecret[],
+  { sinks = {} }: ServiceDefinition,
+  visible: readonly string[],
+): Masks {
+  const masks = new Masks([], visible)
+  // A sink of a real process is named after the masked call, and CI may give an address that `sinks` spells out.
+  const isInSink = (text: string): boolean => Object.keys(sinks).some(sink => sink.includes(text))
+  for (const secret of secrets)
+    masks.add(
+      secret.name,
+      secret.value,
+      text => isDeclaredHarmless(secret) || (secret.source === 'environment' && isInSink(text)),
+    )
+  return masks
+}
+
 /** Only the name of an option makes an argument a credential. Others may be paths with generated parts. */
-function argumentsOf({ command = [], args = [] }: ProgramDefinition): readonly SettingValue[] {
+function argumentsOf({ command = [], args = [] }: ProgramDefinition, source: SecretSource): readonly FoundSetting[] {
   const credentials = declaredCredentialsIn('', [command, args].flat().join(' '))
-  return credentials.map(value => ({ name: 'password', value, isPrivate: false }))
+  return credentials.map(value => ({ name: 'password', value, source, isPrivate: false }))
 }
 
 /** Lists a folder and its parents within the repository, where compose files lie and dotenv libraries search. */

@@ -32,6 +32,8 @@ export class RunCredentials {
   private readonly isKept: boolean
   /** The name of each credential, by its value. */
   private readonly names = new Map<string, string>()
+  /** How many credentials have each name. */
+  private readonly counts = new Map<string, number>()
   private readonly masks = new Masks([])
   /** Most runs never need the masks, so they are made on demand. */
   private readonly withoutMask: Credential[] = []
@@ -74,10 +76,12 @@ export class RunCredentials {
     return all.filter((_, index) => held.has(String(index)))
   }
 
-  private add(credentials: readonly Credential[]): void {
+  add(credentials: readonly Credential[]): void {
     for (const [name, value] of credentials) {
-      if (!this.names.has(value)) addCredential(name, value, this.isKept)
-      this.names.set(value, this.names.get(value) ?? name)
+      if (this.names.has(value)) continue
+      this.names.set(value, name)
+      this.counts.set(name, (this.counts.get(name) ?? 0) + 1)
+      addCredential(name, value, this.counts.get(name)!, this.isKept)
     }
   }
 }

@@ -11,7 +11,7 @@ import { isPlainObject } from '../../../base/kinds.ts'
 import { copyOptions } from './copy-options.ts'
 import type { RecordedEvents, UserCode, Workload } from '../../../../workloads/contract.ts'
 import { feederLabels } from '../../../../workloads/user/fed-topics.ts'
-import { callingFolder } from '../../../../workloads/user/scripts/user-place.ts'
+import { callingFile, folderOfFile } from '../../../../workloads/user/scripts/user-place.ts'
 import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkedOptions, checkServiceDefinition } from '../../definition/definition-problems.ts'
 import type { ServiceOptions } from '../../definition/definition.ts'
@@ -47,7 +47,7 @@ import { observeRun } from '../../verdict/observation/observe-run.ts'
 import { COMPARISON } from '../../verdict/comparison.ts'
 import { compareRun } from '../../verdict/compare-run.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { projectSecrets } from '../secrets/project-secrets.ts'
+import { projectSecrets, withEnvironment } from '../secrets/project-secrets.ts'
 import { factsOf } from './service-facts.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 import { REJECTS_LARGE, rejectsLarge } from '../../verdict/exemptions/large-records.ts'
@@ -94,24 +94,28 @@ const SEEDED_LATE = 'a service got records before the tables of the seeded rows 
  * ```
  */
 export function defineService(options: ServiceOptions): Workload {
-  return definedIn(callingFolder(), isPlainObject(options) ? copyOptions(options) : options)
+  return definedIn(callingFile(), isPlainObject(options) ? copyOptions(options) : options)
 }
 
-function definedIn(folder: string, options: ServiceOptions): Workload {
-  const workload = reloadable(() => serviceIn(folder, options))
-  DEFINED_SERVICES.set(workload, { folder, options })
+function definedIn(file: string, options: ServiceOptions): Workload {
+  const workload = reloadable(() => serviceIn(folderOfFile(file), options, file))
+  DEFINED_SERVICES.set(workload, { file, options })
   return workload
 }
 
-/** The arguments of `serviceIn` for each service that a user has defined. */
-export const DEFINED_SERVICES = new WeakMap<Workload, { readonly folder: string; readonly options: ServiceOptions }>()
+/** The file and the options of each service that a user has defined. */
+export const DEFINED_SERVICES = new WeakMap<Workload, { readonly file: string; readonly options: ServiceOptions }>()
 
-/** @param folder the folder to which the paths of the definition are relative */
-export function serviceIn(folder: string, options: ServiceOptions): ServiceWorkload {
+/**
+ * @param folder the folder to which the paths of the definition are relative
+ * @param file the file with the definition, if it has one
+ */
+export function serviceIn(folder: string, options: ServiceOptions, file?: string): ServiceWorkload {
   const sampled = withSamples(checkedOptions(options), folder)
   const given = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)
-  const { definition, warnings } = mergeWrittenFeeds(resolveService(given))
+  const { definition: merged, warnings } = mergeWrittenFeeds(resolveService(given))
+  const definition = withEnvironment(merged, options, file)
   const { masks } = projectSecrets(definition, folder)
   const hide = (name: string): string => masks.hideInName(name)
   const simulated = withEnvFiles(definition, folder)

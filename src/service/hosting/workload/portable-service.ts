@@ -22,6 +22,7 @@ import { wrongResultsFor } from '../../../../workloads/user/scripts/result-mista
 import { withinCheckTime } from '../../../../workloads/user/scripts/run-check.ts'
 import { outcomeOfChecker } from '../../../../workloads/user/scripts/run-checkers.ts'
 import type { UserOperation } from '../../../../workloads/user/scripts/user-history.ts'
+import { folderOfFile } from '../../../../workloads/user/scripts/user-place.ts'
 import { isPlainObject } from '../../../base/kinds.ts'
 import { isDate, isRegExp } from '../../../base/runtime/built-ins.ts'
 import { isArbitrary, type Shrinkable } from '../../../base/shrinkable.ts'
@@ -42,7 +43,7 @@ interface PortableChecker {
 
 /** Plain data. */
 export interface PortableService {
-  readonly folder: string
+  readonly file: string
   readonly options: Omit<ServiceOptions, 'generator' | 'checkers'>
   readonly hasGenerator: boolean
   readonly checkers: readonly PortableChecker[] | undefined
@@ -68,7 +69,7 @@ export function shareService(workload: Workload): SharedService | string {
   const closures = closuresOf(workload, checkers ?? [])
   let latest: Promise<unknown> = Promise.resolve()
   return {
-    portable: { folder: defined.folder, options, hasGenerator: generator !== undefined, checkers: ofCheckers },
+    portable: { file: defined.file, options, hasGenerator: generator !== undefined, checkers: ofCheckers },
     respond([name, ...given]) {
       const response = latest.then(() =>
         inRegionOf(workload, async () => Reflect.apply(closures[name], undefined, given)),
@@ -137,12 +138,13 @@ type Caller = <Name extends keyof Closures>(
 /** @param send blocks until `respond` of the shared service has returned */
 export function copyOfService(portable: PortableService, send: (call: ClosureCall) => unknown): Workload {
   const call = ((...given: ClosureCall) => send(given)) as Caller
-  const { folder, options, hasGenerator, checkers } = portable
-  return serviceIn(folder, {
+  const { file, options, hasGenerator, checkers } = portable
+  const whole = {
     ...options,
     ...(hasGenerator && { generator: remoteGenerator(call) }),
     ...(checkers && { checkers: checkers.map((one, index) => remoteChecker(one, index, call)) }),
-  })
+  }
+  return serviceIn(folderOfFile(file), whole, file)
 }
 
 function unreachable(): never {

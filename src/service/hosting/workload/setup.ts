@@ -7,7 +7,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { RecordedEvents } from '../../../../workloads/contract.ts'
 import type { WrittenFiles } from '../../../backend/processes/files/run-files.ts'
-import { masked } from '../../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../../base/secrets/secrets.ts'
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import type { Switches } from '../../../config/switches.ts'
 import type { MigratedStore } from '../../databases/migration-program.ts'
@@ -41,7 +41,8 @@ export class Setup {
   /** The recording's key in Node's environment data, which new threads and other copies of this package also see. */
   private readonly key: string
   /** Most callers have no output to give, and a copy of the project must not be silent. */
-  private warn = (sentence: string): void => console.warn(`warning: ${this.definition.name}: ${masked(sentence)}`)
+  private warn = (sentence: string): void =>
+    console.warn(`warning: ${this.definition.name}: ${maskedSentences(sentence)}`)
 
   /** @returns undefined for a definition without `setup` */
   static of(definition: ServiceDefinition, folder: string, databases: Databases): Setup | undefined {

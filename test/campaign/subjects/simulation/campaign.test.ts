@@ -72,7 +72,7 @@ describe('a campaign', () => {
     expect(totals.trials).toBeLessThan(200)
     expect(totals.invalid).toBe(0)
     expect(failing[0]!.failure!.finding).toMatchObject({ anomaly: 'unconfirmed-loss', status: 'allowed' })
-    expect(failing[0]!.failure!.token).toMatch(/^t5/)
+    expect(failing[0]!.failure!.token).toMatch(/^t6/)
   })
 
   it('leaves no listener on its signal', LONG, async () => {

@@ -1,6 +1,4 @@
 /** Tests how arbitraries and entities become operations of a plan, and how they shrink. No service runs here. */
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { inputGroups, isInputOperation } from '../../../../src/config/input.ts'
@@ -15,9 +13,7 @@ import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import { loadData, showData, storeData, toJson } from '../../../../workloads/user/input/stored-data.ts'
 import { LONG } from '../../../long.ts'
 import { event, planOf, wallet } from './wallet.ts'
-import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { addSecret, forgetSecrets } from '../../../../src/base/secrets/secrets.ts'
-import { serviceIn } from '../../../../src/service/hosting/workload/define-service.ts'
 import { hasChangedArbitraries } from '../../../../src/plan/shrink/shrink-values.ts'
 import { missedSinks, requiredSinks } from '../../../../src/service/verdict/baseline/required-sinks.ts'
 import { stepIn } from '../../verdict/model-service.ts'
@@ -66,19 +62,11 @@ describe('generated values', () => {
     expect(JSON.stringify(plan)).not.toContain('s3cr3t')
   })
 
-  it('are refused if they contain a credential of the project, and shown without known secrets', () => {
-    const folder = emptyFolder()
+  it('are shown without known secrets', () => {
     const secret = 'sk9Xw2Lq7Zr4Tn8Vb'
-    onTestFinished(removeFolders)
     onTestFinished(forgetSecrets)
-    writeFileSync(join(folder, 'main.js'), '')
-    const define = () =>
-      serviceIn(folder, { name: 'shop', entry: 'main.js', ...withSteps([{ path: `/?k=${secret}`, body: event }]) })
-    expect(define).not.toThrow()
-    writeFileSync(join(folder, '.env'), `API_TOKEN=${secret}`)
-    expect(define).toThrow(expect.objectContaining({ code: 'config', message: expect.not.stringContaining(secret) }))
-    addSecret('API_TOKEN', secret)
-    expect(showData(Buffer.from(secret))).toBe(showData(Buffer.alloc(secret.length, '*')))
+    addSecret({ name: 'API_TOKEN', value: secret, source: 'environment' })
+    expect(showData(Buffer.from(secret))).toBe(showData(Buffer.from('[API_TOKEN]******')))
   })
 
   it('never contain the id of another record', () => {

@@ -28,9 +28,13 @@ it.each([
   ['production.env', 'KEY: Dummy03', `${read('production.env')}; print(text.slice(5))`],
   ['loaded.txt', 'KEY=Dummy04', `process.loadEnvFile('loaded.txt'); print(process.env.KEY)`],
   ['settings.cfg', 'KEY=Dummy05', `${read('settings.cfg')}; print(process.env.KEY = text.slice(4))`],
-  ['.env.vault', 'KEY=encrypted', `${read('.env.vault')}; print(process.env.KEY = 'Dummy06')`],
 ])('masks what a service gets from %s', async (file, content, program, environment?: object) => {
   expect(await shown(file, content, program, environment)).toEqual(['[KEY]'])
+})
+
+it('masks the value that a service decrypts from a file, as the second value of its name', async () => {
+  const program = `${read('.env.vault')}; print(process.env.KEY = 'Dummy06')`
+  expect(await shown('.env.vault', 'KEY=encrypted', program)).toEqual(['[KEY~2]'])
 })
 
 it.each([
@@ -46,7 +50,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 it.each([
   ['https://hooks.shop.test/services/T0K3N1', 'POST https://hooks.shop.test/services/T0K3N1?a=1', 'POST [S]?a=1'],
-  ['https://hooks.shop.test/services/T0K3N2', 'path: /services/T0K3N2, src/services', 'path: [S], src/services'],
+  ['https://hooks.shop.test/services/T0K3N2', 'path: /services/T0K3N2, src/services', 'path: /[S], src/services'],
   ['https://maps.test?key=T0K3N3&lang=en', '{"key":"T0K3N3","lang":"en"}', '{"key":"[S]","lang":"en"}'],
   ['amqp://me:hun%40ter@queue', 'password hun@ter', 'password [S]'],
   ['Bearer abcdef', 'token abcdef, Bearer other', 'token [S], Bearer other'],
@@ -65,17 +69,17 @@ it.each([
   ['correcthorse@stable', shortened('p=correcthorse%40stable', 16), 'p=[S]…'],
   ['admin', 'admin is an administrator', '[S] is an administrator'],
 ])('masks %s in %s', (value, text, expected) => {
-  addSecret('S', value)
+  addSecret({ name: 'S', value, source: 'environment' })
   expect(masked(text)).toBe(expected)
 })
 
 it.each(['a', 'ab', 'abc'])('masks the password in the basic authentication of %s', user => {
-  addSecret('S', PASSWORD)
+  addSecret({ name: 'S', value: PASSWORD, source: 'environment' })
   expect(masked(base64(`${user}:${PASSWORD}`))).toMatch(/^.{2,6}\[S\].{0,3}$/)
 })
 
 it('masks keys and bytes in a copy, but neither names of the plan nor what tells events apart', () => {
-  for (const value of ['Dummy07', 'crash', 'parcels']) addSecret('S', value)
+  for (const value of ['Dummy07', 'crash', 'parcels']) addSecret({ name: 'S', value, source: 'environment' })
   keepVisible(['parcels'])
   const event = {
     kind: 'crash',
@@ -84,6 +88,6 @@ it('masks keys and bytes in a copy, but neither names of the plan nor what tells
     counts: { '/Dummy07': 1 },
     bytes: Buffer.from('Dummy07'),
   }
-  expect(masked(event)).toEqual({ ...event, line: '[S]', counts: { '/[S]': 1 }, bytes: Buffer.from('*******') })
+  expect(masked(event)).toEqual({ ...event, line: '[S~2]', counts: { '/[S]': 1 }, bytes: Buffer.from('[S]****') })
   expect(event.bytes.toString()).toBe('Dummy07')
 })

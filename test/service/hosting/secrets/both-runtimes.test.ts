@@ -2,7 +2,7 @@
 /** Plants a dummy secret in each source, for each runtime, and searches all that the commands print and write. */
 import { mkdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { REPORTER_NAMES } from '../../../../src/cli/reporters/index.ts'
 import { filesIn, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { dummiesIn, project } from './dummies.ts'
@@ -18,7 +18,7 @@ const post = (path, body) => fetch('http://partner.test' + path, { method: 'POST
 process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
 async function main() {
   const { access_token: login } = await (await post('/oauth/token')).json()
-  const own = { a: process.env.SIGNING_SECRET, b: process.env.PARTNER, c: require('./config.json').apiKey, d: login }
+  const own = { a: process.env.SIGNING_SECRET, b: process.env.PARTNER, c: require('./config.json').apiKey, d: login, f: process.env.DOOR }
   console.log(own, Buffer.from('me:' + login).toString('base64'))
   // Only a command has a recording, and a replay of it learns no token from a response.
   if (process.argv[2] === 'early') {
@@ -34,7 +34,7 @@ async function main() {
     const all = { id, ...own, e: password }
     console.error(JSON.stringify({ text: JSON.stringify(all) }))
     await producer.send({ topic: 'audit', compression: 1, messages: [{ value: JSON.stringify(all) }] })
-    await post('/sessions/' + encodeURIComponent(login) + '/' + encodeURIComponent(own.a), JSON.stringify({ id }))
+    await post('/sessions/' + encodeURIComponent(login) + '/' + encodeURIComponent(own.a) + '/' + own.f, JSON.stringify({ id }))
     await post('/orders?' + new URLSearchParams(all), JSON.stringify(all)).catch(() => {})
   } })
 }
@@ -44,7 +44,7 @@ main()`
 const configOf = (program: string): string => `import { defineService } from 'kafka-trial'
 export default { workloads: [defineService({
   name: 'partner', ${program}, instances: 1, records: [2, 2], strict: true,
-  env: { SIGNING_SECRET: 'DUMMY/env+"1' },
+  env: { SIGNING_SECRET: 'DUMMY/env+"1', DOOR: process.env.PARTNER_DOOR },
   envFile: 'deploy/partner.vars',
   feeds: [{ name: 'orders', partitions: 1, samples: { file: 'orders.jsonl', ids: ['value.id'] } }],
   writes: [{ name: 'audit', partitions: 1 }],
@@ -67,6 +67,9 @@ it.each([
   ['an entry', "entry: './main.js'", ['--seeds', '2', '--jobs', '2', '--no-shrink']],
   ['a command', "command: ['node', 'main.js', 'early']", []],
 ])('no secret of %s is in the output, or in a file that the workflow uploads', async (_, program, flags) => {
+  // Neither its name nor its look marks this one as a credential.
+  vi.stubEnv('PARTNER_DOOR', 'dummy-winter')
+  onTestFinished(() => void vi.unstubAllEnvs())
   const cwd = project({ ...FILES, 'trial.config.ts': configOf(program) })
   const leaks: string[] = []
   const run = async (exitCode: number, ...args: readonly string[]): Promise<string> => {
@@ -87,7 +90,7 @@ it.each([
   for (const file of files().filter(one => basename(one) !== 'session.jsonl.gz'))
     leaks.push(...dummiesIn(readFileSync(file)).map(one => `${one} in ${basename(file)}`))
   expect([...new Set(leaks)]).toEqual([])
-  for (const name of ['SIGNING_SECRET', 'PARTNER', 'apiKey', 'password', 'access_token'])
+  for (const name of ['SIGNING_SECRET', 'PARTNER', 'apiKey', 'password', 'access_token', 'PARTNER_DOOR'])
     expect(trace).toContain(`[${name}]`)
 })
 

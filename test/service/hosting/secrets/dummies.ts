@@ -19,6 +19,7 @@ export function project(files: Readonly<Record<string, string>>): string {
     [CLIENT]: 'node_modules/kafkajs',
     kafkajs: 'node_modules/kafkajs',
     ioredis: 'node_modules/ioredis',
+    'fast-check': 'node_modules/fast-check',
   }
   for (const [name, target] of Object.entries(links)) {
     mkdirSync(dirname(join(cwd, 'node_modules', name)), { recursive: true })

@@ -24,7 +24,7 @@ const SECRETS = [
 ] as const
 const URLS = SECRETS.slice(0, 5).map(([, url]) => url)
 const masks = new Masks(SECRETS, ['orders'])
-const settings = SECRETS.map(([name, value]) => ({ name, value, isPrivate: true }))
+const settings = SECRETS.map(([name, value]) => ({ name, value, source: 'environment' as const, isPrivate: true }))
 
 function callOf(url: string, headers: Call['headers'] = {}, body: string | Buffer = ''): Call {
   return { method: 'POST', url, headers, bytes: Buffer.from(body), body: body.toString() }
@@ -36,6 +36,11 @@ it('sinks stay apart, and only that of dead letters is named like one', () => {
   expect(sinks.join()).not.toMatch(/dummy|chat/i)
   expect(new Set(sinks).size).toBe(URLS.length)
   expect(sinks.map(sink => /dead|error/i.test(sink))).toEqual([false, false, false, true, false])
+})
+
+it('an ordinary path is masked only at the host of its URL', () => {
+  expect(recorded('https://store.test/dummy').url).toBe('https://store.test/dummy')
+  expect(masks.reveal(recorded('https://chat.test/dummy').url)).toBe('https://chat.test/dummy')
 })
 
 it('ids and topics stay, and credentials of unknown origin do not', () => {

@@ -75,11 +75,11 @@ it('forgets only old credentials of runs that are not shown again', () => {
   const run = new RunCredentials(false)
   for (let number = 1_000; number < 1_600; number++) run.gets(LOGIN, { body: `{"token":"DUMMY${number}x"}` })
   forgetOldCredentials()
-  expect(masked(`${TOKEN} DUMMY1000x DUMMY1599x`)).toBe('[login] DUMMY1000x [token]')
+  expect(masked(`${TOKEN} DUMMY1000x DUMMY1599x`)).toBe('[login] DUMMY1000x [token~600]')
 })
 
 it('filters credentials from output, but no plain word that a command may have', () => {
-  addSecret('DB_NAME', 'trial')
-  addSecret('DB_PASSWORD', 'sesame')
+  addSecret({ name: 'DB_NAME', value: 'trial', source: 'environment' })
+  addSecret({ name: 'DB_PASSWORD', value: 'sesame', source: 'environment' })
   expect(maskedOutput('npx trial replay sesame')).toBe('npx trial replay [DB_PASSWORD]')
 })

@@ -199,7 +199,7 @@ describe('a secret in an address', () => {
   afterEach(forgetSecrets)
 
   it.each(['Qx7+fakeZr9Lm2Vb8Kp4+Tw6', 'Qx7%2FfakeZr9Lm2Vb8Kp4%3D'])('%s is not in the diff', async key => {
-    addSecret('API_KEY', key)
+    addSecret({ name: 'API_KEY', value: key, source: 'environment' })
     const handle: Handler = ({ id, fault }, world) =>
       world.call(`http://pay.test/?key=${key}`, { id, tax: fault ?? 19 })
     const { outcome, findings } = await verdictOf({ handle }, withFault(2, 'none'))

@@ -5,7 +5,8 @@
 import type { Finding } from '../../../../../checkers/contract.ts'
 import { causesOf, type ReportedFailure } from '../../../../replay/run-store/report-failure.ts'
 import { count } from '../../../../base/text/words.ts'
-import { masked } from '../../../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../../../base/secrets/secrets.ts'
+import { withValues } from '../../../../service/hosting/secrets/secret-references.ts'
 import { harnessLimitsHit, secretsInData } from '../../../../trial/process/recording-warnings.ts'
 import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
 import { runSubjects } from '../../core/run-subjects.ts'
@@ -61,7 +62,7 @@ type SweepSummary = Omit<TrialSummary, 'index'>
 type Writable<T> = { -readonly [Key in keyof T]: T[Key] }
 
 const warningPrinter = (name: string, output: CampaignOutput) => (sentence: string) =>
-  output.warn(`warning: ${name}: ${masked(sentence)}`)
+  output.warn(`warning: ${name}: ${maskedSentences(sentence)}`)
 
 /** Creates the subject that a campaign runs for this service. `onSummary` gets its summary at the end. */
 export function processSubject(
@@ -87,7 +88,7 @@ export function processSubject(
     },
     onRequiredRunsPassed: sentence => printStep(`${name}: ${sentence}`, output),
     warn: warningPrinter(name, output),
-    note: sentence => printStep(`${name}: ${masked(sentence)}`, output),
+    note: sentence => printStep(`${name}: ${maskedSentences(sentence)}`, output),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
   })
   return Object.assign(subject, {
@@ -104,7 +105,8 @@ export async function runCommand(
   run: CommandRun,
   output: CampaignOutput,
 ): Promise<SweepSummary & { readonly hasMissedFaults: boolean }> {
-  const subject = processSubject(workload, run, output)
+  const only = run.only && withValues(workload.name, run.only)
+  const subject = processSubject(workload, { ...run, ...(only && { only }) }, output)
   const [result] = await runSubjects([subject], { signal: run.signal, onProgress: line => output.progress(line, true) })
   return { ...(await summarize(subject, result!, run, output)), hasMissedFaults: subject.pinned?.isMoved === true }
 }
@@ -164,7 +166,7 @@ async function summarize(
     wallMs: performance.now() - startedAt,
     pass: stall ? { ...sweep, stall: stall.fields } : { ...sweep },
   }
-  if (conditionResults !== undefined) summary.conditions = { ...masked(conditionResults), risks }
+  if (conditionResults !== undefined) summary.conditions = { ...maskedSentences(conditionResults), risks }
   const unknownReason = reworded(reasonIn(result), reason => [reason, ...(stall?.lines ?? [])].join('\n'))
   Object.assign(summary, unknownReason)
   if (failsOnClusterBug) summary.failure = clusterBug
@@ -187,7 +189,7 @@ function allowedDamage(
 ): Pick<SweepSummary, 'damage'> {
   const all = [...parallelRuns.results, ...runs.map(run => ({ result: run.result, candidate: wholeRunCandidate(run) }))]
   const damage = all.flatMap(({ result, candidate }) =>
-    (result?.verdict === 'valid' ? masked(damageIn(result.results)) : []).map(one => ({
+    (result?.verdict === 'valid' ? maskedSentences(damageIn(result.results)) : []).map(one => ({
       ...one,
       ...replayOf(candidate!, 'limit-exceeded', workload, options),
     })),
@@ -218,7 +220,7 @@ function totalsOf({ runs, parallelRuns }: ProcessSubject) {
     ({ kind }) => kind === 'race' || NOTE_LEVELS[kind] === 'warning',
   )
   return {
-    ...(notes.length > 0 && { notes: masked(notes) }),
+    ...(notes.length > 0 && { notes: maskedSentences(notes) }),
     virtualUs: all.reduce((sum, { virtualUs }) => sum + virtualUs, 0),
     events: all.reduce((sum, { events }) => sum + events, 0),
     digest: all.at(-1)?.digest ?? '',

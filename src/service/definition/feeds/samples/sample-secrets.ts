@@ -2,7 +2,7 @@
 import { declaredCredentialsIn, looksGenerated } from '../../../../base/secrets/credentials.ts'
 import { isHarmless, isSecretName } from '../../../../base/secrets/env-file.ts'
 import { isRandom } from '../../../../base/secrets/secret-forms.ts'
-import { addFieldSecret, addSecret } from '../../../../base/secrets/secrets.ts'
+import { addSecret, type KnownSecret } from '../../../../base/secrets/secrets.ts'
 import { FIRST_ID } from '../../../side-effects.ts'
 import { printedHeaders } from '../../../../formats/samples/read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, withId } from './sample-fields.ts'
@@ -105,22 +105,24 @@ function piecesAroundId({ field, text }: Credential): readonly string[] {
 /**
  * Output masks the credentials of these samples from now on.
  * @param varied the fields that get an id
+ * @param file the absolute path of the samples
  * @returns fields for the feed or request, in which `secretsOfSamples` finds them again
  */
-export function maskSamples(samples: readonly SampleParts[], varied: readonly string[]): object {
+export function maskSamples(samples: readonly SampleParts[], varied: readonly string[], file: string): object {
+  const source = `file:${file}` as const
   const credentials = credentialsOf(samples)
-  for (const { isWeak, path, name, text } of credentials)
-    if (isWeak && !varied.includes(path)) addFieldSecret(name, text)
   const secrets = credentials
     .filter(({ isWeak }) => !isWeak)
     .flatMap(one =>
-      (varied.includes(one.path) ? piecesAroundId(one) : [one.text]).map((text): Secret => [one.name, text]),
+      (varied.includes(one.path) ? piecesAroundId(one) : [one.text]).map(value => ({ name: one.name, value, source })),
     )
-  for (const [name, value] of secrets) addSecret(name, value)
+  secrets.forEach(addSecret)
+  for (const { isWeak, path, name, text } of credentials)
+    if (isWeak && !varied.includes(path)) addSecret({ name, value: text, source, isWeak })
   return secrets.length === 0 ? {} : { [SECRETS]: secrets }
 }
 
-export const secretsOfSamples = (input: object): readonly Secret[] => Reflect.get(input, SECRETS) ?? []
+export const secretsOfSamples = (input: object): readonly KnownSecret[] => Reflect.get(input, SECRETS) ?? []
 
 export function credentialWarnings(samples: readonly SampleParts[], file: string): readonly string[] {
   const paths = [...new Set(credentialsOf(samples).map(({ path }) => path))]

@@ -195,7 +195,7 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
       return sent instanceof WrittenNumber && hasId(String(sent)) ? Number(sent) : sent
     })
   }
-  return { samples, partsOf, hidden: { ...maskSamples(samples, [...ids, ...shared]), [LOADED]: loaded } }
+  return { samples, partsOf, hidden: { ...maskSamples(samples, [...ids, ...shared], loaded.path), [LOADED]: loaded } }
 }
 
 /** Reads no further than the definition needs. @throws TrialError('input') */

@@ -3,7 +3,7 @@
  * needs the user's consent, looks for their servers that the service could reach, and warns of them or refuses to start.
  */
 import type { NetworkKind } from '../../../../plan/sweep/sweep.ts'
-import { masked } from '../../../../base/secrets/secrets.ts'
+import { maskedSentences } from '../../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { boundSocketPaths } from '../../../../backend/processes/listening-sockets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
@@ -44,7 +44,9 @@ export class RealServersError extends TrialError {
   constructor(service: string, servers: readonly string[]) {
     super(
       'config',
-      masked(`service '${service}' was not started, because without isolation it could reach ${listed(servers)}`),
+      maskedSentences(
+        `service '${service}' was not started, because without isolation it could reach ${listed(servers)}`,
+      ),
       'enable isolation, stop those servers, or remove their addresses from the project; ' +
         'if the service may change their data, add --allow-real-servers',
     )

@@ -48,7 +48,7 @@ export function maskedCall(call: Call, masks: Masks, ofLogins = new Masks([])): 
     declaredCredentialsIn(name, value).length > 0 ? `${name}=${fingerprint(value)}` : all,
   )
   originals.set(headers, call)
-  const address = [host, path].map(part => ofLogins.hideAlike(masks.hide(part))).join('')
+  const address = [masks.hide(host), masks.hide(path, undefined, host)].map(part => ofLogins.hideAlike(part)).join('')
   return { ...withBody(call, hide), url: scheme + address + parameters, headers }
 }
 

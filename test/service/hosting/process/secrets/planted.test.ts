@@ -1,7 +1,7 @@
 /** Plants dummy secrets in each place from which a real process takes them, and searches all that a user may share. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { REPORTER_NAMES } from '../../../../../src/cli/reporters/index.ts'
 import { filesIn, removeFolders, trial } from '../../../../cli/run-cli.ts'
 import { LONG } from '../../../../long.ts'
@@ -21,7 +21,7 @@ const password = process.env.CACHE_PASSWORD
 const cache = new (require('ioredis'))(process.env.REDIS_URL, { password })
 const kafka = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(','), logLevel: 0 })
 const consumer = kafka.consumer({ groupId: 'notes', heartbeatInterval: 200, maxWaitTimeInMs: 100 })
-console.log(token, process.env.PARTNER_AUTH, process.env.CHAT_URL)
+console.log(token, process.env.PARTNER_AUTH, process.env.CHAT_URL, process.env.DOOR)
 require('http2').connect('http://grpc.test').on('error', () => {})
 async function eachMessage({ topic, partition, message }) {
   const order = JSON.parse(message.value)
@@ -29,7 +29,7 @@ async function eachMessage({ topic, partition, message }) {
   console.log(order)
   await cache.get('rate')
   await fetch(process.env.CHAT_URL, { method: 'POST', headers,
-    body: JSON.stringify({ text: order.id, token, login: order.password }) })
+    body: JSON.stringify({ text: order.id, token, door: process.env.DOOR, login: order.password }) })
 }
 process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
 consumer.subscribe({ topic: 'orders', fromBeginning: true })
@@ -54,7 +54,7 @@ export default { workloads: [defineService({
   name: 'notes', command: ['node', 'main.js'], instances: 1,
   feeds: [{ name: 'orders', samples: { file: 'orders.jsonl', ids: ['value.id'] } }],
   redis: true,
-  env: { PARTNER_AUTH: 'Bearer DUMMYcompose0' },
+  env: { PARTNER_AUTH: 'Bearer DUMMYcompose0', DOOR: process.env.PARTNER_DOOR },
   responses: {
     'POST chat.test/hooks/DUMMYhook0': (call, response) => {
       if (call.headers['x-own'] !== 'DUMMYsource0' || call.json.token !== 'DUMMYyaml0') response.status = 401
@@ -89,6 +89,8 @@ describe.skipIf(process.platform === 'win32')('planted secrets', LONG, () => {
   })
 
   it('are not in the results of a service that uses them, which replay without them', async () => {
+    vi.stubEnv('PARTNER_DOOR', 'dummy-winter')
+    onTestFinished(() => void vi.unstubAllEnvs())
     const cwd = project({ ...FILES, 'trial.config.ts': BY_HAND })
     const { stderr, folder, token } = await expectNoSecrets(cwd, ...RUN)
     expect(stderr).toContain('HTTP/2')

@@ -66,7 +66,7 @@ describe.each([
   ['p%25 w\\ä!(x)%', 'p%2525+w%5c%c3%a4%21(x)%25'],
 ])('%s as %s', (secret, spelled) => {
   it('is masked in output', () => {
-    addSecret('S', secret)
+    addSecret({ name: 'S', value: secret, source: 'environment' })
     expect(masked(`a "${spelled}" \\u003c${spelled}`)).toBe('a "[S]" \\u003c[S]')
   })
 
@@ -82,7 +82,7 @@ describe.each([
 it('the scheme of a secret URL is no secret', () => {
   const url = 'postgresql://app@localhost:5432/app'
   const text = 'before postgres INSERT bills'
-  addSecret('DATABASE_URL', url)
+  addSecret({ name: 'DATABASE_URL', value: url, source: 'environment' })
   expect([masked(text), new Masks([['DATABASE_URL', url]]).hideInName(text)]).toEqual([text, text])
   expect(masked(url)).toBe('[DATABASE_URL]')
 })

@@ -1,0 +1,64 @@
+/**
+ * Finds the variables of the machine that a definition uses. Like the values of `.env`, they are secrets unless they
+ * are harmless, because that is how CI passes secrets, under any name.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { delimiter, dirname, isAbsolute, parse } from 'node:path'
+import { isPlainObject } from '../kinds.ts'
+import { isHarmless } from './env-file.ts'
+import { encodingsOf, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
+import type { KnownSecret } from './secrets.ts'
+import { wordPattern } from './spellings.ts'
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+/** The file or its folder exists. Any other text may begin with a slash too. */
+const isPathHere = (path: string): boolean =>
+  isAbsolute(path) && (existsSync(path) || (dirname(path) !== parse(path).root && existsSync(dirname(path))))
+
+/** As `HOME` and `PATH` do. */
+function listsPaths(value: string): boolean {
+  const paths = value.split(delimiter).filter(Boolean)
+  return paths.every(path => isAbsolute(path) || path.startsWith('.')) && paths.some(isPathHere)
+}
+
+/** The variables that are not harmless. */
+const secretsAmong = (variables: Variables): readonly KnownSecret[] =>
+  Object.entries(variables)
+    .map(([name, value = '']): KnownSecret => ({ name, value, source: 'environment' }))
+    .filter(({ name, value }) => value.length >= MIN_LENGTH && !isHarmless(name, value) && !listsPaths(value))
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+
+function textsIn(data: unknown): readonly string[] {
+  if (typeof data === 'string') return [data]
+  const isData = Array.isArray(data) || isPlainObject(data) || data === process.env
+  return isData ? Object.values(data as object).flatMap(textsIn) : []
+}
+
+/**
+ * A definition uses a variable if it has the value, whichever module has read it, or if its file names the variable,
+ * as it does for a function that reads it. A value that the file spells out is a literal.
+ * @param file the file with the definition, if it has one
+ */
+export function secretsFromEnvironment(definition: object, file?: string): readonly KnownSecret[] {
+  const code = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8') : ''
+  const readsVariables = /\b(?:process|meta)\.env\b|['"](?:node:)?process['"]/.test(code)
+  // A path may have any variable by coincidence, such as the name of the user or of the repository.
+  const given = textsIn(definition)
+    .filter(text => !isPathHere(text))
+    .join('\n')
+  const named = new Set(readsVariables ? code.split(/\W+/) : [])
+  return secretsAmong(process.env).filter(({ name, value }) => {
+    const isUsed = named.has(name) || encodingsOf(value.trim()).some(form => has(given, form))
+    return isUsed && !has(code, { text: value.trim(), isEmbedded: false })
+  })
+}
+
+const has = (whole: string, { text, isEmbedded }: SecretForm): boolean =>
+  whole.includes(text) && (isEmbedded || new RegExp(wordPattern(text)).test(whole))
+
+/** The secrets in the variables that a real process inherits, as in `JAVA_OPTS=-Dpartner.code=...`. */
+export const secretsOfOptions = (variables: Variables): readonly KnownSecret[] =>
+  Object.values(variables)
+    .flatMap((options = '') => [...options.matchAll(/(?<!\S)-D?-?([\w.-]+)=(?:"([^"]*)"|'([^']*)'|(\S*))/g)])
+    .flatMap(([, name, ...value]) => secretsAmong({ [name!]: value.join('') }))

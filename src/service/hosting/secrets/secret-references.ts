@@ -1,0 +1,120 @@
+/**
+ * Keeps secrets out of the input that tokens and plan files store. A reference such as
+ * `{{secret:source=environment&name=API_KEY}}` stands in place of the value, and a replay reads the value from that
+ * source again. The fields of a reference and the order of `secretPartsOf` are part of the stored formats.
+ */
+import { isAbsolute, relative, resolve, sep } from 'node:path'
+import { isEnvFile, isExampleFile } from '../../../base/secrets/env-file.ts'
+import { inJson, isOrdinaryPathOf, isRandom, secretPartsOf } from '../../../base/secrets/secret-forms.ts'
+import { hasCredential, type KnownSecret, projectSecretsKnown, searchedSecrets } from '../../../base/secrets/secrets.ts'
+import { literalPattern, wordPattern } from '../../../base/secrets/spellings.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import { isPlainFile } from '../../../formats/read-text.ts'
+import { addSecretsOfEnvFile } from '../env-files.ts'
+import { repositoryOf } from '../project-files.ts'
+import { noteFileRead } from './file-settings.ts'
+import { withInputTexts } from './input-texts.ts'
+
+const REFERENCES = /\{\{secret:(source=[^{}]*)\}\}/g
+const FILE = 'file:'
+
+const ENCODINGS: Readonly<Record<string, (text: string) => string>> = {
+  plain: text => text,
+  json: inJson,
+  url: text => encodeURIComponent(Buffer.from(text).toString()),
+  // Bytes are searched as Latin-1.
+  utf8: text => Buffer.from(text).toString('latin1'),
+  base64: text => Buffer.from(text).toString('base64'),
+  hex: text => Buffer.from(text).toString('hex'),
+}
+
+/** The folder of each service's definition. A reference names a file by its path from there, as any clone has it. */
+const folders = new Map<string, string>()
+
+export const noteFolderOf = (workload: string, folder: string): void => void folders.set(workload, folder)
+
+const folderOf = (workload: string): string => resolve(folders.get(workload) ?? '')
+
+/** The path of a file from the folder of the definition, or else the kind of the source. */
+export const sourceFrom = (workload: string, { source }: KnownSecret): string =>
+  source.startsWith(FILE) ? FILE + relative(folderOf(workload), source.slice(FILE.length)).replaceAll(sep, '/') : source
+
+const valuesOf = (name: string, source: string): readonly string[] =>
+  projectSecretsKnown().flatMap(one => (one.name === name && one.source === source ? one.value : []))
+
+function referenceTo(secret: KnownSecret, workload: string, part: number, encoding: string): string {
+  const number = valuesOf(secret.name, secret.source).indexOf(secret.value) + 1
+  const fields = new URLSearchParams({
+    source: sourceFrom(workload, secret),
+    name: secret.name,
+    ...(number > 1 && { number: String(number) }),
+    ...(part > 0 && { part: String(part) }),
+    ...(encoding !== 'plain' && { encoding }),
+  })
+  return `{{secret:${String(fields)}}}`
+}
+
+/** @param operations any value that contains operations of the workload. It is returned itself if it has no secret */
+export function withReferences<T>(workload: string, operations: T): T {
+  const secrets = searchedSecrets()
+  if (secrets.length === 0) return operations
+  const texts = new Set<string>()
+  withInputTexts(operations, text => (texts.add(text), text))
+  const all = [...texts].join('\n')
+  const found = new Map<string, { readonly reference: string; readonly pattern: string }>()
+  for (const secret of secrets)
+    for (const [index, part] of secretPartsOf(secret.value).entries())
+      for (const [encoding, encode] of isOrdinaryPathOf(secret.value, part) ? [] : Object.entries(ENCODINGS)) {
+        const text = encode(part)
+        if (found.has(text) || !all.includes(text)) continue
+        const pattern = isRandom(part) ? literalPattern(text) : wordPattern(text)
+        found.set(text, { reference: referenceTo(secret, workload, index, encoding), pattern })
+      }
+  if (found.size === 0) return operations
+  const longestFirst = [...found].sort(([a], [b]) => b.length - a.length)
+  const search = new RegExp(longestFirst.map(([, { pattern }]) => pattern).join('|'), 'g')
+  return withInputTexts(operations, text => text.replace(search, value => found.get(value)!.reference))
+}
+
+/** Tells whether operations with references still have a credential, in an encoding that no reference can restore. */
+export const holdsCredential = (operations: unknown): boolean =>
+  hasCredential(withInputTexts(operations, text => text.replace(REFERENCES, '')))
+
+/**
+ * Undoes `withReferences`. Call this after the workload has been defined.
+ * @throws TrialError('config') if a value is not available
+ */
+export const withValues = <T>(workload: string, operations: T): T =>
+  withInputTexts(operations, text => text.replace(REFERENCES, (_, fields: string) => valueOf(workload, fields)))
+
+function valueOf(workload: string, fields: string): string {
+  const reference = Object.fromEntries(new URLSearchParams(fields))
+  const { source = '', name = '', number = '1', part = '0', encoding = 'plain' } = reference
+  const file = source.startsWith(FILE) ? source.slice(FILE.length) : undefined
+  const values = valuesOf(name, file === undefined ? source : FILE + readFile(file, folderOf(workload)))
+  // CI has a variable in its environment that a laptop has in `.env`.
+  const elsewhere = new Set(projectSecretsKnown().flatMap(one => (one.name === name ? one.value : [])))
+  const value = (values.length === 0 && elsewhere.size === 1 ? [...elsewhere] : values)[Number(number) - 1]
+  const text = value === undefined ? undefined : secretPartsOf(value)[Number(part)]
+  if (text !== undefined && Object.hasOwn(ENCODINGS, encoding)) return ENCODINGS[encoding]!(text)
+  const where = file ?? (source === 'environment' ? 'the environment' : 'the definition')
+  throw new TrialError(
+    'config',
+    `the input of this trial has a secret, ${name} from ${where}, which is not available here`,
+    'provide it as where the trial ran',
+  )
+}
+
+/**
+ * Registers the secrets of a file that only the running service may have read. Anybody can write a token, so it reads
+ * nothing outside the repository.
+ * @returns the absolute path
+ */
+function readFile(file: string, folder: string): string {
+  const path = resolve(folder, file)
+  const below = relative(repositoryOf(folder), path)
+  if (below.startsWith('..') || isAbsolute(below) || !isPlainFile(path) || isExampleFile(path)) return path
+  if (isEnvFile(path)) addSecretsOfEnvFile(path)
+  else noteFileRead(path)
+  return path
+}

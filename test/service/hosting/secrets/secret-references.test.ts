@@ -1,0 +1,120 @@
+/** Tokens and plan files name the source of a secret in their input, and a replay reads the value from there. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterAll, afterEach, expect, it } from 'vitest'
+import { addSecret, declareHarmless, forgetSecrets } from '../../../../src/base/secrets/secrets.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../../src/plan/generate-plan.ts'
+import { noteFileRead } from '../../../../src/service/hosting/secrets/file-settings.ts'
+import { noteFolderOf, withReferences, withValues } from '../../../../src/service/hosting/secrets/secret-references.ts'
+import { decodeToken } from '../../../../src/stored/tokens/decode-token.ts'
+import { tokenOf } from '../../../../src/trial/input/resolve-token.ts'
+import { WORKLOADS } from '../../../../workloads/index.ts'
+import { loadData, storeData } from '../../../../workloads/user/input/stored-data.ts'
+import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
+import { dummiesIn } from './dummies.ts'
+
+afterEach(forgetSecrets)
+afterAll(removeFolders)
+
+const setVariable = (name: string, value: string): void => addSecret({ name, value, source: 'environment' })
+
+const operationsWith = (value: unknown, route = 'POST /a') =>
+  [{ id: 0, at: 0, client: 'caller', f: 'request', route, input: { data: storeData({ value }), seed: 1 } }] as const
+
+const valueIn = ([{ input }]: ReturnType<typeof operationsWith>): unknown => Reflect.get(loadData(input.data), 'value')
+
+it.each<[string, (secret: string) => unknown]>([
+  ['a text', secret => secret],
+  ['JSON', secret => JSON.stringify({ secret })],
+  ['a URL', secret => `/a?code=${encodeURIComponent(secret)}&b=1`],
+  ['bytes', secret => Buffer.from(`a ${secret}`)],
+  ['base64', secret => Buffer.from(secret).toString('base64')],
+  ['the name of a field', secret => ({ [secret]: [1] })],
+])('a secret in %s is stored as a reference, which gets the value that its source has now', (_, dataOf) => {
+  const before = 'DUMMY "one" ä/1'
+  const now = 'DUMMY "two" ö/2'
+  setVariable('CODE', before)
+  const stored = withReferences('shop', operationsWith(dataOf(before)))
+  expect(dummiesIn(JSON.stringify(stored))).toEqual([])
+  expect(withValues('shop', stored)).toEqual(operationsWith(dataOf(before)))
+  forgetSecrets()
+  setVariable('CODE', now)
+  expect(withValues('shop', stored)).toEqual(operationsWith(dataOf(now)))
+})
+
+it.each([
+  ['4711081542', 4_711_081_542, 'POST /accounts/4711081542', '4711081542'],
+  ['amqp://me:swordfish@queue', 'swordfish', 'POST /login/swordfish', 'swordfish'],
+  ['fake-winter-garden', 'a fake-winter-garden', 'POST /a', 'winter'],
+])('%s is not stored in %j or %s', (secret, value, route, hidden) => {
+  setVariable('CODE', secret)
+  const stored = withReferences('shop', operationsWith(value, route))
+  const restored = withValues('shop', stored)
+  expect(JSON.stringify(stored)).not.toContain(hidden)
+  expect([valueIn(restored), restored[0].route]).toEqual([value, route])
+})
+
+it('the name of an operation, a longer word and an ordinary path need no source', () => {
+  setVariable('PERMISSION', 'read')
+  setVariable('ACCOUNTS_URL', 'https://accounts.example/api/v1/')
+  const operations = operationsWith({ f: 'read', read: 'already' }, 'POST /api/v1/members')
+  expect(withReferences('shop', operations)).toBe(operations)
+})
+
+function cloneWith(file: string, ids: readonly string[]): string {
+  const folder = emptyFolder()
+  mkdirSync(dirname(join(folder, file)), { recursive: true })
+  writeFileSync(join(folder, file), JSON.stringify(ids.map(id => ({ id }))))
+  noteFolderOf('shop', folder)
+  return folder
+}
+
+const IDS = ['0b8f6c1e-52a7-4d39-9c41-7e2d5a90f3b6', 'd41c97a2-86e0-4b5f-a3d8-19f6c07be524']
+
+it('a value of a file is found in another clone, also if only the service reads it, and if it is harmless now', () => {
+  noteFileRead(join(cloneWith('fixtures/accounts.json', IDS), 'fixtures/accounts.json'))
+  const stored = withReferences('shop', operationsWith(IDS.toReversed()))
+  expect(JSON.stringify(stored)).not.toContain(IDS[0])
+  forgetSecrets()
+  declareHarmless(['fixtures/accounts.json'], cloneWith('fixtures/accounts.json', IDS))
+  expect(valueIn(withValues('shop', stored))).toEqual(IDS.toReversed())
+})
+
+it('a reference reads no file outside the repository', () => {
+  const other = cloneWith('accounts.json', IDS)
+  const folder = cloneWith('.git/HEAD', [])
+  noteFolderOf('shop', folder)
+  const fields = new URLSearchParams({ source: `file:${join(other, 'accounts.json')}`, name: 'id' })
+  expect(() => withValues('shop', operationsWith(`{{secret:${fields}}}`))).toThrow('not available here')
+})
+
+it('a variable that has moved to a file is found, and a missing one is named', () => {
+  setVariable('CODE', 'DUMMY1')
+  const stored = withReferences('shop', operationsWith('DUMMY1'))
+  forgetSecrets()
+  expect(() => withValues('shop', stored)).toThrow(
+    expect.objectContaining({ code: 'config', message: expect.stringContaining('CODE from the environment') }),
+  )
+  addSecret({ name: 'CODE', value: 'DUMMY2', source: 'file:/project/.env' })
+  expect(valueIn(withValues('shop', stored))).toBe('DUMMY2')
+})
+
+const PLAN = generatePlan('a', DEFAULT_GENERATE_OPTIONS, WORKLOADS[0]!)
+
+function tokenWith(secret: string, value: unknown, digit = '0'): string | undefined {
+  forgetSecrets()
+  setVariable('API_KEY', secret)
+  const digests = { events: digit.repeat(16), history: digit.repeat(16), eventCount: 1 }
+  return tokenOf({ ...PLAN, operations: operationsWith(value) }, digests, undefined)
+}
+
+it('a token does not depend on the value, nor on the digests that follow from it', () => {
+  const token = tokenWith('DUMMY1', 'DUMMY1', '1')!
+  expect(token).toBe(tokenWith('DUMMY2', 'DUMMY2', '2'))
+  expect(dummiesIn(JSON.stringify(decodeToken(token)))).toEqual([])
+})
+
+it('there is no token if no reference can restore the text', () => {
+  expect(tokenWith('DUMMY9fQ2xLw7Zp', btoa('a:DUMMY9fQ2xLw7Zp'))).toBeUndefined()
+})
