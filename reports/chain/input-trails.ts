@@ -7,14 +7,9 @@ import { type Origin, type Trail, trailsOf } from './trails.ts'
 
 export const idsFound = ({ result = '' }: ServiceAttempt): readonly string[] => idsIn(result)
 
-/** Unlike a handler, a relay or a timer also runs while no record is being processed. */
-export const signaturesOfTimers = (attempts: readonly ServiceAttempt[]): ReadonlySet<string> =>
-  new Set(attempts.filter(({ deliveries }) => deliveries.length === 0).map(({ signature }) => signature))
-
 /** Returns a trail for each of these ids that a process has received or used. */
 export function inputTrails(ids: readonly string[], run: ServiceRun): readonly Trail[] {
   const { deliveries, attempts } = attemptLog(run)
-  const timers = signaturesOfTimers(attempts)
   const origins = ids.flatMap((id): Origin[] => {
     const own = deliveries.filter(({ input }) => input.id === id)
     const owns = ({ attempt }: UserRequest): boolean => {
@@ -23,8 +18,9 @@ export function inputTrails(ids: readonly string[], run: ServiceRun): readonly T
       // A later record may name this one, as a payment names its order.
       if (attempt.ids.length > 0) return attempt.ids.includes(id) && (isDuring || attempt.deliveries.length === 0)
       if (idsFound(attempt).length > 0) return attempt.isWrite && idsFound(attempt).includes(id)
+      if (attempt.attributedBy === 'time-or-timer') return false
       // If records overlap, a request without an id may be for any of them. It matters only if it went wrong.
-      return isDuring && !timers.has(attempt.signature) && (attempt.deliveries.length === 1 || attempt.isInterrupted)
+      return isDuring && (attempt.deliveries.length === 1 || attempt.isInterrupted)
     }
     const since = (own[0]?.start ?? attempts.find(one => one.ids.includes(id)))?.index
     const name = own[0]?.input.name ?? `record ${id}`

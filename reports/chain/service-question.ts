@@ -11,7 +11,8 @@ import { isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, attemptLog } from '../story/service/attempt-log.ts'
 import type { FindingQuestion } from './chain.ts'
 import { type Effect, effectsOf, isAcknowledged, isRequest, isWrite, type UserRequest } from './effects.ts'
-import { idsFound, inputTrails, signaturesOfTimers } from './input-trails.ts'
+import { signaturesOfTimers } from '../story/service/timers.ts'
+import { idsFound, inputTrails } from './input-trails.ts'
 import type { Trail, TrailLink } from './trails.ts'
 
 export type InputRun = ServiceRun & { readonly cause?: Cause | undefined }

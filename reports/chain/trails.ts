@@ -6,7 +6,9 @@
  * request was made during the operation, or it carries a value that its process has got from the trail.
  */
 import { isSameSink } from '../../src/base/names/sink-name.ts'
+import { originOf, provenTimers, type TimerEvidence } from '../../src/history/write-origin.ts'
 import type { InputDelivery } from '../story/service/deliveries.ts'
+import { TIMER_US } from '../story/service/timers.ts'
 import { processOf } from '../story/observed-events.ts'
 import {
   type Effect,
@@ -56,9 +58,6 @@ export interface Trail {
   readonly links: readonly TrailLink[]
 }
 
-/** Two executions without a stimulus between them are those of a timer if they are at least this far apart. */
-const TIMER_US = 50_000
-
 class GrowingTrail implements Trail {
   readonly origin: Origin
   readonly links: TrailLink[] = []
@@ -84,7 +83,7 @@ export function trailsOf(origins: readonly Origin[], effects: readonly Effect[])
 
 class Linker {
   readonly trails: readonly GrowingTrail[]
-  private readonly timers: ReadonlySet<string>
+  private readonly timers: TimerEvidence<GrowingTrail>
   /** The index of the first request with each value, and with each pair of a shape and a value. */
   private readonly firstUse = new Map<string, number>()
   /** By process, the trails of the records in its last fetch. */
@@ -96,10 +95,8 @@ class Linker {
       uses.set(value, (uses.get(value) ?? 0) + 1)
     const marksOf = ({ values }: Origin): string[] => values.filter(value => uses.get(value) === 1)
     this.trails = origins.map(origin => new GrowingTrail(origin, marksOf(origin)))
-    this.timers = shapesOfTimers(
-      effects,
-      origins.flatMap(({ operation }) => operation ?? []),
-    )
+    const operations = origins.flatMap(({ operation }) => operation ?? [])
+    this.timers = provenTimers(shapesOfTimers(effects, operations))
   }
 
   add(effect: Effect): void {
@@ -199,7 +196,7 @@ class Linker {
     return { effect: request, value, ...(after && !isRetry && { after }) }
   }
 
-  /** Finds the operation that is in progress in the process, or else the last thing that the process was given. */
+  /** Finds the one operation that has made the request. */
   private makerOf(
     request: UserRequest,
     given: ReadonlySet<string>,
@@ -207,17 +204,19 @@ class Linker {
     running: readonly GrowingTrail[],
   ) {
     const process = processOf(request)
-    if (this.timers.has(request.shape)) return undefined
+    // An argument such as 1 is no id, so it only tells the running operations apart.
     const carrying = running.filter(({ origin }) => origin.values.some(value => given.has(value)))
-    const [maker, other] = carrying.length > 0 ? carrying : running
-    if (maker !== undefined) return other === undefined ? ([maker, { effect: request }] as const) : undefined
-    const last = own.at(-1)
+    const fetched = running.length > 0 ? undefined : this.fetchedAfter(own.at(-1), process)
+    const inProgress = [carrying, running].find(({ length }) => length > 0) ?? fetched ?? own.slice(-1)
+    const [maker, other] = originOf({ signature: request.shape, named: undefined, inProgress }, this.timers).inputs
+    if (maker?.origin.operation === undefined || other !== undefined) return undefined
+    return [maker, { effect: request, ...(fetched && { after: maker.received.get(process)!.link }) }] as const
+  }
+
+  /** The trails in the last fetch of the process, unless its last operation has ended later. */
+  private fetchedAfter(last: GrowingTrail | undefined, process: string): readonly GrowingTrail[] | undefined {
     const fetch = this.lastFetch.get(process)
-    if (fetch === undefined || fetch.index < (last?.origin.operation!.until ?? -1))
-      return last && ([last, { effect: request }] as const)
-    const [fetched, second] = fetch.trails
-    if (fetched?.origin.operation === undefined || second !== undefined) return undefined
-    return [fetched, { effect: request, after: fetched.received.get(process)!.link }] as const
+    return fetch === undefined || fetch.index < (last?.origin.operation!.until ?? -1) ? undefined : fetch.trails
   }
 }
 

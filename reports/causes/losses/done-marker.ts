@@ -13,6 +13,7 @@ import { isInsert } from '../../story/service/service-queries.ts'
 import type { RecordActivity } from '../../story/service/service-run.ts'
 import { type TracedEvent, isSameProcess } from '../../story/observed-events.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../../story/service/attempt-log.ts'
+import { signaturesOfTimers } from '../../story/service/timers.ts'
 import { nameOfWrite, quoted, shownResult } from '../difference-text.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
 import { endOfProcess } from '../process-ends.ts'
@@ -40,10 +41,9 @@ export function markedBeforeWork(
   const last = own.filter(one => one.index > read.index && isSameProcess(one, read))
   const usual = context.difference?.comparison.attemptsFor(activity.id, { isReference: true }) ?? []
   const bySignature = groupBy([...usual, ...own].filter(hasSucceeded), ({ signature }) => signature)
-  // A statement without an id that also runs while no record is being processed comes from a timer.
   const all = [...attempts, ...(context.difference?.comparison.reference.attempts ?? [])]
-  const idle = new Set(all.filter(one => one.deliveries.length === 0 && one.ids.length === 0).map(one => one.signature))
-  const isOfTimer = ({ ids, signature }: ServiceAttempt): boolean => ids.length === 0 && idle.has(signature)
+  const ofTimers = signaturesOfTimers(all)
+  const isOfTimer = ({ ids, signature }: ServiceAttempt): boolean => ids.length === 0 && ofTimers.has(signature)
   // A request that follows the missing write in the reference run cannot have prevented that write.
   const missing = usual.findLast(one => one.isWrite && isLacking(one))?.index ?? Infinity
   const usualIndex = ({ signature }: ServiceAttempt) => usual.find(one => one.signature === signature)?.index ?? -1

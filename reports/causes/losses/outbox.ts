@@ -1,7 +1,8 @@
 /** Finds the outbox row of a missing result, and the attempts of its relay. */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { groupBy } from '../../../src/base/group-by.ts'
-import { idsFound, signaturesOfTimers } from '../../chain/input-trails.ts'
+import { idsFound } from '../../chain/input-trails.ts'
+import { signaturesOfTimers } from '../../story/service/timers.ts'
 import { reportsMissingResult, reportedIds, isInSink } from '../../story/finding-fields.ts'
 import { sinksWritten, touchesSink } from '../../story/service/row-match.ts'
 import { processOf } from '../../story/observed-events.ts'

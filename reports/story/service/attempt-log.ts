@@ -4,9 +4,11 @@
  * runs all read this log.
  */
 import { groupBy } from '../../../src/base/group-by.ts'
+import { originOf, type WriteEvidence, type WriteOrigin } from '../../../src/history/write-origin.ts'
 import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
 import { deliveriesIn, type InputDelivery, type ServiceInput } from './deliveries.ts'
-import { attributeSerially } from './serial-attribution.ts'
+import { withSerialDeliveries } from './serial-deliveries.ts'
+import { timersOf } from './timers.ts'
 import { effectOf, type Query, verbOf } from './service-queries.ts'
 import type { ServiceRun } from './service-run.ts'
 import { observedEvents, idsIn, isSameProcess, processOf } from '../observed-events.ts'
@@ -42,6 +44,7 @@ export interface ServiceAttempt extends Attempt {
   readonly transaction: Transaction | undefined
   /** The deliveries that it may belong to. There are several if records overlap and no id distinguishes them. */
   readonly deliveries: readonly InputDelivery[]
+  readonly attributedBy: WriteOrigin<InputDelivery>['by']
 }
 
 export interface ServiceLog {
@@ -74,46 +77,52 @@ export function attemptLog(run: ObservedRun, { isSerial = false } = {}): Service
   const deliveries = deliveriesIn(run)
   const byProcess = groupBy(deliveries, ({ start }) => processOf(start))
   const effectOfAttempt = effectFinder(queries, run)
-  const indicesWithIds = new Set<number>()
-  const all = tracedAttempts.map((attempt): ServiceAttempt => {
+  const observed = tracedAttempts.map(attempt => {
     const transaction = attempt.query && transactions.get(attempt.query)
     const statements = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
     // An id in any statement of a transaction identifies the record of all its statements.
     const ids = transaction ? idsIn(statements.map(({ data }) => data.uncut ?? data.sql).join(' ')) : attempt.ids
-    if (ids.length > 0) indicesWithIds.add(attempt.index)
     const earlier = (byProcess.get(processOf(attempt)) ?? []).filter(({ start }) => start.index < attempt.index)
     const open = earlier.filter(({ endIndex }) => attempt.index < endIndex).slice(isSerial ? -1 : 0)
-    return {
+    const signature = `${attempt.sink} ${attempt.template}`
+    const described = {
       ...attempt,
-      signature: `${attempt.sink} ${attempt.template}`,
+      signature,
       writeKind: `${attempt.sink} ${attempt.query ? verbOf(attempt.query.data) : ''}`,
       ...effectOfAttempt(attempt, statements),
       isInterrupted: !hasSucceeded(withTransactionEnd(attempt, statements)),
       transaction,
-      deliveries: ids.length === 0 ? open : deliveriesWith(ids, open, earlier),
     }
+    return { attempt: described, evidence: { signature, inProgress: open, ...evidenceOfIds(ids, open, earlier) } }
   })
-  const attempts = attributeSerially(all, ({ index }) => indicesWithIds.has(index))
+  const idle = observed.filter(({ evidence }) => evidence.named === undefined && evidence.inProgress.length === 0)
+  const timers = timersOf(
+    idle.map(({ attempt }) => attempt),
+    deliveries,
+  )
+  const attempts = withSerialDeliveries(
+    observed.map(({ attempt, evidence }) => {
+      const { by, inputs } = originOf(evidence, timers)
+      return { ...attempt, deliveries: inputs, attributedBy: by }
+    }),
+  )
   return cache.set(timeline, { deliveries, attempts }).get(timeline)!
 }
 
 /**
- * Finds the deliveries for an attempt with these ids. `open` has the deliveries in progress, and `earlier` all that
- * have begun, because an attempt may still run after its record's offset was committed. A record may contain an
- * earlier record's id. If payment 18 names order 17, an attempt with the id 17 belongs to the payment while that is
- * being handled.
+ * `open` has the deliveries in progress, and `earlier` all that have begun, because an attempt may still run after its
+ * record's offset was committed.
  */
-function deliveriesWith(
+function evidenceOfIds(
   ids: readonly string[],
   open: readonly InputDelivery[],
   earlier: readonly InputDelivery[],
-): readonly InputDelivery[] {
-  const containing = open.filter(delivery => delivery.ids.some(id => ids.includes(id)))
+): Pick<WriteEvidence<InputDelivery>, 'named' | 'references'> {
+  if (ids.length === 0) return { named: undefined }
   const named = ids.flatMap(id => earlier.findLast(({ input }) => input.id === id) ?? [])
-  const direct = named.filter(
-    delivery => !containing.some(other => other !== delivery && other.ids.includes(delivery.input.id)),
-  )
-  return direct.length > 0 ? direct : containing
+  const containing = open.filter(delivery => delivery.ids.some(id => ids.includes(id)))
+  const referredBy = (delivery: InputDelivery) => named.filter(({ input }) => delivery.ids.includes(input.id))
+  return { named, references: new Map(containing.map(delivery => [delivery, referredBy(delivery)])) }
 }
 
 function transactionsOf(queries: readonly Query[]): ReadonlyMap<Query, Transaction> {

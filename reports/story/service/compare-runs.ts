@@ -7,6 +7,7 @@ import type { InputDelivery, ServiceInput } from './deliveries.ts'
 import { sinksWritten, touchesSink } from './row-match.ts'
 import { isControl, valuesIn } from './service-queries.ts'
 import { mayHaveWritten, type ServiceAttempt, type ServiceLog } from './attempt-log.ts'
+import { signaturesOfTimers } from './timers.ts'
 
 /** Two reference runs with the same input. Values that differ even between them, such as UUIDs, are not compared. */
 export type ReferenceLogs = readonly [ServiceLog, ServiceLog]
@@ -83,10 +84,7 @@ export class RunComparison {
   private readonly byId: readonly ReadonlyMap<string, readonly ServiceAttempt[]>[]
 
   constructor(own: ServiceLog, references: ReferenceLogs) {
-    // An attempt that also runs while the service is idle, such as a timer's query, belongs to no record.
-    const timerSignatures = new Set(
-      references[0].attempts.flatMap(attempt => (idsOf(attempt).length === 0 ? attempt.signature : [])),
-    )
+    const timerSignatures = signaturesOfTimers(references[0].attempts)
     const belongsToRecord = ({ query, signature, ids }: ServiceAttempt) =>
       !(query && isControl(query.data)) && (ids.length > 0 || !timerSignatures.has(signature))
     const isInLargeBatch = ({ deliveries, ids }: ServiceAttempt): boolean =>

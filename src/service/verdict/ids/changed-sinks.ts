@@ -5,11 +5,12 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { parseSink } from '../../../base/names/sink-name.ts'
+import { provenTimers } from '../../../history/write-origin.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
-import { type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
-import { stepWrites, unnamedWritesDuring } from '../observation/step-writes.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import { stepWrites } from '../observation/step-writes.ts'
 import { ControlRuns, hasNoEffect, provesEffect } from '../exemptions/control-runs.ts'
 
 export interface StepWithSinks extends LocatedStep {
@@ -50,15 +51,13 @@ function changesIn(run: RunObservation, sinks: Sinks) {
 /** @param relayed the sinks in which the time of a write does not show its step */
 export function stepsWithSinks(run: RunObservation, sinks: Sinks, relayed: ReadonlySet<string>): StepWithSinks[] {
   const { changes, ofEntities } = changesIn(run, sinks)
-  const named = writesById(changes)
-  const during = unnamedWritesDuring(run, changes)
+  const written = stepWrites(run, changes, provenTimers(relayed))
   return locateSteps(run, sinks)
     .filter(needsResults)
     .map(step => {
       const effects = ofEntities.has(step.id) ? [] : [...step.results.values()].flat()
-      const byId = [...effects.map(effect => effect.seeded ?? effect), ...(named.get(step.id) ?? [])]
-      const byTime = (during.get(step.id) ?? []).filter(({ sink }) => !relayed.has(sink))
-      return { ...step, changed: new Set([...byId, ...byTime].map(({ sink }) => sink)) }
+      const all = [...effects.map(effect => effect.seeded ?? effect), ...written.of(step)]
+      return { ...step, changed: new Set(all.map(({ sink }) => sink)) }
     })
 }
 

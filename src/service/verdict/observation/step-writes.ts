@@ -1,19 +1,23 @@
 /**
- * Decides which step (input record or request) has made each write of a run without faults. A write with the id of a
- * step belongs to that step. Any other write belongs to the step during which it happened, unless a timer has made it.
+ * Lists the writes of each step (input record or request) of a run without faults. It gives `originOf` its evidence:
+ * the ids in a write, the steps during which it happened, and the sinks that timers write.
  *
  * For example, a service ignores the equal records 3 and 7, and its heartbeat updates a table during record 7. That
  * write is not the work of record 7: record 3 has none, and the table is also written while no step is in progress.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
+import { NO_TIMERS, originOf, type TimerEvidence } from '../../../history/write-origin.ts'
 import type { SinkWrite } from '../../hosting/operation-log.ts'
 import type { SideEffect } from '../../side-effects.ts'
 import { entityStepsIn, numbersOf } from './entity-effects.ts'
-import { byStep, type ObservedStep, type RunObservation, writesById } from './observation.ts'
+import { byStep, type ObservedStep, type RunObservation } from './observation.ts'
 import { inputFields } from './rows.ts'
 
+type SerialRun = Pick<RunObservation, 'steps' | 'intervals'>
+
 export interface StepWrites {
+  /** Those with its id come first. */
   of(step: Pick<ObservedStep, 'id'>): readonly SinkWrite[]
   /** The writes after the start of the input that belong to no step. A timer may have made them for any step. */
   readonly deferred: readonly SinkWrite[]
@@ -35,7 +39,7 @@ export function writesWithoutId({ steps }: Pick<RunObservation, 'steps'>, writes
 }
 
 /** A service that has fallen behind, as after a crash, works on a step when the run has stopped waiting for it. */
-function workingTimes({ steps, intervals }: Pick<RunObservation, 'steps' | 'intervals'>) {
+function workingTimes({ steps, intervals }: SerialRun) {
   const byId = new Map(steps.map(step => [step.id, step]))
   return intervals.map(({ id, from, until }) => {
     const { deliveries = [], committedAt = until } = byId.get(id) ?? {}
@@ -47,7 +51,7 @@ function workingTimes({ steps, intervals }: Pick<RunObservation, 'steps' | 'inte
  * A record that was fetched in time may wait in the client while an earlier one is slow. The service then works on it
  * between the previous commit and its own. A commit by a timer shows no such wait, and covers several steps.
  */
-function timesAfterWaiting({ steps, intervals }: Pick<RunObservation, 'steps' | 'intervals'>) {
+function timesAfterWaiting({ steps, intervals }: SerialRun) {
   const commitOf = new Map(steps.map(({ id, committedAt }) => [id, committedAt]))
   const commits = steps.flatMap(({ committedAt }) => committedAt ?? []).sort((a, b) => a - b)
   const commitsEachStep = new Set(commits).size === commits.length
@@ -59,37 +63,63 @@ function timesAfterWaiting({ steps, intervals }: Pick<RunObservation, 'steps' | 
   return times.sort((a, b) => a.from - b.from)
 }
 
-/** Groups the writes without an id by the step during which they happened, whether or not it has made them. */
-export function unnamedWritesDuring(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]) {
-  const unnamed = writesWithoutId(run, writes)
-  const during = new Map(byStep(workingTimes(run), unnamed))
-  for (const [id, later] of byStep(timesAfterWaiting(run), unnamed))
-    during.set(id, [...new Set([...during.get(id)!, ...later])])
-  return during
+/** Each write with the steps whose ids it has, and with those during which it happened. */
+function evidenceOf(run: SerialRun, writes: readonly SinkWrite[]) {
+  const sent = new Set(run.steps.map(({ id }) => id))
+  const all = writes.map(write => {
+    const named = [...write.ids].filter(id => sent.has(id))
+    const inProgress: number[] = []
+    return { write, time: write.time, signature: write.sink, named: named.length > 0 ? named : undefined, inProgress }
+  })
+  for (const times of [workingTimes(run), timesAfterWaiting(run)])
+    for (const [id, during] of byStep(times, all))
+      for (const { inProgress } of during) if (!inProgress.includes(id)) inProgress.push(id)
+  return all
 }
 
-const isInProgress = ({ deliveries: [from = 0], committedAt = Infinity }: ObservedStep, time: Micros): boolean =>
-  from <= time && time <= committedAt
+type Evidence = ReturnType<typeof evidenceOf>
 
-/** @param writes those of the run that matter to the caller, in the order of their times */
-export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]): StepWrites {
-  const unnamed = writesWithoutId(run, writes)
-  const named = writesById(writes)
-  const during = unnamedWritesDuring(run, writes)
-  const of: StepWrites['of'] = ({ id }) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
-  const inProgress = new Set(
-    run.steps.flatMap(step => (during.get(step.id) ?? []).filter(({ time }) => isInProgress(step, time))),
+/** A sink is suspected if it is written outside the time from a step's delivery to its commit. */
+function timersIn({ steps, intervals }: SerialRun, evidence: Evidence): TimerEvidence<number> {
+  const byId = new Map(steps.map(step => [step.id, step]))
+  const isUncommitted = (id: number, time: Micros): boolean => {
+    const step = byId.get(id)
+    return step !== undefined && (step.deliveries[0] ?? 0) <= time && time <= (step.committedAt ?? Infinity)
+  }
+  const idle = evidence.filter(
+    ({ named, inProgress, time }) => !named && !inProgress.some(id => isUncommitted(id, time)),
   )
   // A service may create a row when it starts, which does not show a timer.
-  const afterStart = unnamed.filter(({ time }) => time > (run.intervals[0]?.from ?? 0))
-  const ofTimers = new Set(afterStart.flatMap(write => (inProgress.has(write) ? [] : write.sink)))
-  const isOfHandler = ({ sink }: SinkWrite): boolean => !ofTimers.has(sink)
+  const suspected = new Set(idle.flatMap(({ signature, time }) => (time > (intervals[0]?.from ?? 0) ? signature : [])))
   // A handler may also write after its commit, or to the sink of a timer. Then each of the equal steps has a write.
-  for (const equal of groupBy(ofTimers.size === 0 ? [] : run.steps, contentOfStep).values())
-    if (equal.some(step => of(step).length === 0))
-      for (const { id } of equal) during.set(id, during.get(id)?.filter(isOfHandler) ?? [])
-  const owned = new Set([...during.values()].flat())
-  return { of, deferred: afterStart.filter(write => !owned.has(write)), timerSinks: ofTimers }
+  const writing = new Set(evidence.flatMap(({ named, inProgress }) => named ?? inProgress))
+  const equalSteps = [...groupBy(suspected.size === 0 ? [] : steps, contentOfStep).values()]
+  const notWriting = new Set(
+    equalSteps.flatMap(equal => (equal.every(({ id }) => writing.has(id)) ? [] : equal.map(({ id }) => id))),
+  )
+  return { suspected, isProven: (_sink, id) => notWriting.has(id) }
+}
+
+/**
+ * @param writes those of the run that matter to the caller, in the order of their times
+ * @param known the timers, if control runs have shown them
+ */
+export function stepWrites(run: SerialRun, writes: readonly SinkWrite[], known?: TimerEvidence<number>): StepWrites {
+  const evidence = evidenceOf(run, writes)
+  const timers = known ?? timersIn(run, evidence)
+  const origins = evidence.map(one => ({ write: one.write, ...originOf(one, timers) }))
+  const ofStep = groupBy(
+    [...origins.filter(({ by }) => by === 'id'), ...origins.filter(({ by }) => by !== 'id')].flatMap(
+      ({ write, inputs }) => inputs.map(id => ({ id, write })),
+    ),
+    ({ id }) => id,
+  )
+  const start = run.intervals[0]?.from ?? 0
+  return {
+    of: ({ id }) => ofStep.get(id)?.map(({ write }) => write) ?? [],
+    deferred: origins.flatMap(({ write, by }) => (by === 'nothing' && write.time > start ? write : [])),
+    timerSinks: timers.suspected,
+  }
 }
 
 /** Returns when a record or a call was sent. A row has no such time, nor has a record without a response. */
@@ -106,8 +136,10 @@ export function sentAt({ position, time }: SideEffect, writes: readonly SinkWrit
 export function sendersOf(effect: SideEffect, { steps, writes, intervals }: RunObservation): readonly number[] {
   const at = sentAt(effect, writes) ?? -1
   const ofEntity = entityStepsIn(steps)(effect).map(({ id }) => id)
-  const begun = intervals.filter(({ id, from }) => from <= at && (ofEntity.length === 0 || ofEntity.includes(id)))
-  const during = begun.filter(({ until }) => at <= until)
-  // A relay sends the record of one entity while the service handles a step of another.
-  return (during.length > 0 || ofEntity.length === 0 ? during : begun).map(({ id }) => id)
+  const begun = intervals.filter(({ from }) => from <= at)
+  const inProgress = begun.flatMap(({ id, until }) => (at <= until ? id : []))
+  // The steps of an entity refer to each other by its number.
+  const named = ofEntity.length === 0 ? undefined : begun.flatMap(({ id }) => (ofEntity.includes(id) ? id : []))
+  const references = new Map(inProgress.flatMap(id => (named?.includes(id) ? [[id, named]] : [])))
+  return originOf({ signature: effect.sink, named, references, inProgress }, NO_TIMERS).inputs
 }

@@ -1,13 +1,13 @@
 /**
- * Decides to which input records a request or response of the service belongs. Most messages contain the record's id. A
- * message without one, such as the insert of a child row or the update of a total, is attributed to the records that
- * its process is working on. A message that the service also sends while it is idle is periodic work, and belongs to no
- * record.
+ * Follows the requests and responses of real processes, and gives `originOf` its evidence: the ids in a message, the
+ * records that its process is working on, and the messages that the service also sends while it is idle. Each message is
+ * then tracked for the records to which it belongs.
  */
 import { withoutEntityNumbers } from '../../../service/hosting/injection/input-records.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { type Micros, type Millis, US_PER_MS } from '../../../base/time.ts'
 import { inProgram } from '../../../config/injection-point.ts'
+import { originOf, provenTimers } from '../../../history/write-origin.ts'
 import { endpointsOf, withEndpoint } from '../../../service/hosting/injection/call-names.ts'
 import type { ServiceMessage } from '../../../service/hosting/injection/service-message.ts'
 import type { RecordTracker } from './record-tracker.ts'
@@ -94,8 +94,15 @@ export class Attribution {
     const name = withEndpoint(plainName, this.endpoints)
     // A send with acks=0 gets no response, so it is complete with its request.
     const completionPoint = `${acks === 0 ? 'before' : 'after'} ${inProgram(name, program)}`
-    const ids = resolveEntityNumbers(tracker, message.ids, completionPoint, this.rules?.stepPointCounts)
-    if (ids.length === 0) return this.attributeWithoutId(phase, { ...message, name }, host)
+    const named = resolveEntityNumbers(tracker, message.ids, completionPoint, this.rules?.stepPointCounts)
+    const shape = inProgram(message.shape ?? name, program)
+    if (this.isIdle && named.length === 0) this.periodic.add(shape)
+    const inProgress = named.length > 0 ? [] : this.recordsInProgressOn(host)
+    const { by, inputs: ids } = originOf(
+      { signature: shape, named: named.length > 0 ? named : undefined, inProgress },
+      provenTimers(this.periodic),
+    )
+    if (by !== 'id') return this.trackWithoutId(phase, { ...message, name, ids }, shape, host)
     const attributed = { ...message, ids, name: inProgram(name, program) }
     const point = `${phase} ${attributed.name}`
     const { endsTransaction, isUnchanged } = message
@@ -179,17 +186,16 @@ export class Attribution {
     return (this.rules = { periodic: this.periodic, endpoints: this.endpoints, occurrences, stepPointCounts })
   }
 
-  private attributeWithoutId(
+  /** @param message its `ids` are those of the records to which it belongs */
+  private trackWithoutId(
     phase: 'before' | 'after',
     message: ServiceMessage,
+    shape: string,
     host: string,
   ): ServiceMessage | undefined {
     const { tracker, rules } = this
-    const { kind, protocol, acks, sink, scope, program, isInternal, tables = [] } = message
-    const shape = inProgram(message.shape ?? message.name, program)
+    const { kind, protocol, acks, sink, scope, program, isInternal, ids, tables = [] } = message
     for (const table of tables) this.queriedTables.set(inProgram(table, program), { table, program })
-    if (this.isIdle) this.periodic.add(shape)
-    const ids = this.periodic.has(shape) ? [] : this.recordsInProgressOn(host)
     if (ids.length === 0) return undefined
     const name = inProgram(message.name + NO_ID, program)
     const point = `${phase} ${name}`
@@ -215,7 +221,7 @@ export class Attribution {
             isAttributedByTime: true,
           })
     }
-    return { ...message, name, ids }
+    return { ...message, name }
   }
 
   /**

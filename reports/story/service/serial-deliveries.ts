@@ -1,7 +1,7 @@
 /**
- * Attributes a service's attempts (statements, sends and HTTP calls) that contain no record id to one record of a
- * fetched batch. This is possible if a process handles one record at a time, because the attempts with ids then show
- * which record it has reached. For a batch of the records 17 and 18:
+ * Finds which record of a fetched batch was in progress during an attempt (a statement, send or HTTP call) without a
+ * record id. This is possible if a process handles one record at a time, because the attempts with ids then show which
+ * record it has reached. For a batch of the records 17 and 18:
  * 1. `SELECT price` has no id. It opens the batch, so the handler makes it before its INSERT.
  * 2. `INSERT 17` has an id.
  * 3. A second `SELECT price` follows. As the handler selects before it inserts, it belongs to record 18, and not to 17.
@@ -24,22 +24,13 @@ interface Gap {
 
 const keyOf = ({ input, topicAndProgram }: InputDelivery): string => `${input.id} ${topicAndProgram}`
 
-/**
- * Returns the attempts, each with a single delivery where the order reveals it.
- * @param hasId whether the attempt, or another statement of its transaction, contains a record id
- */
-export function attributeSerially(
-  attempts: readonly ServiceAttempt[],
-  hasId: (attempt: ServiceAttempt) => boolean,
-): ServiceAttempt[] {
-  // An attempt that is also made while no record is being processed comes from a timer. Its signature (the
-  // sink and the text without values) identifies it whenever it recurs.
-  const outsideDeliveries = attempts.filter(attempt => !hasId(attempt) && attempt.deliveries.length === 0)
-  const timerSignatures = new Set(outsideDeliveries.map(({ signature }) => signature))
-  const forRecords = attempts.filter(
-    attempt => attempt.deliveries.length > 0 && (hasId(attempt) || !timerSignatures.has(attempt.signature)),
-  )
-  const gaps = [...groupBy(forRecords, processOf).values()].flatMap(ofProcess => gapsIn(ofProcess, hasId))
+const hasId = ({ attributedBy }: ServiceAttempt): boolean => attributedBy === 'id'
+
+/** Returns the attempts, each with a single delivery where the order reveals it. */
+export function withSerialDeliveries(attempts: readonly ServiceAttempt[]): ServiceAttempt[] {
+  // A timer would disturb the order.
+  const forRecords = attempts.filter(one => one.deliveries.length > 0 && one.attributedBy !== 'time-or-timer')
+  const gaps = [...groupBy(forRecords, processOf).values()].flatMap(gapsIn)
   const signaturesWhere = (matches: (gap: Gap, attempt: ServiceAttempt) => boolean): ReadonlySet<string> =>
     new Set(
       gaps.flatMap(gap => gap.attempts.filter(attempt => matches(gap, attempt)).map(({ signature }) => signature)),
@@ -102,7 +93,7 @@ function countedOwners(gaps: readonly Gap[]): ReadonlyMap<ServiceAttempt, InputD
 }
 
 /** Returns no gaps if the attempts of the process overlap, or if it returns to a record after beginning another. */
-function gapsIn(attempts: readonly ServiceAttempt[], hasId: (attempt: ServiceAttempt) => boolean): Gap[] {
+function gapsIn(attempts: readonly ServiceAttempt[]): Gap[] {
   const gaps: Gap[] = [{ attempts: [], before: undefined, after: undefined, isLast: true }]
   const begunDeliveries = new Set<InputDelivery>()
   for (const [position, attempt] of attempts.entries()) {
