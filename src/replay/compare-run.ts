@@ -54,13 +54,13 @@ export async function whereToLook(plan: Plan, workload: Workload): Promise<strin
 /** `first` is the result of the first run of the plan. */
 export async function compareRun(expected: Reproduction, first: TrialResult): Promise<Likeness> {
   const { plan, workload, sameBuild, checkers } = expected
-  if (expected.lacksDigests === true) return 'same'
   const matches = expected.matchesEvents(first.digests) && expected.matchesHistory(first.digests)
   if (matches) return sameBuild === false ? 'other-build' : 'same'
   if (isShipped(workload)) return sameBuild === true ? 'diverged' : 'other-build'
   const second = await runTrial(plan, workload, checkers && { checkers })
   if (outcomeOf(first) !== outcomeOf(second)) return 'unsteady'
   if (sameBuild !== true) return 'other-build'
+  if (expected.lacksDigests === true) return 'same'
   return (expected.platform ?? THIS_PLATFORM) === THIS_PLATFORM ? 'other-code' : 'other-platform'
 }
 

@@ -14,7 +14,7 @@ import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../stored/tokens/token.ts'
 import { isExperimentToken, isLibraryToken, isShortId, isToken } from '../base/names/token-form.ts'
 import { buildId } from '../stored/build-id.ts'
-import { withValues } from '../service/hosting/secrets/secret-references.ts'
+import { withSecretValues } from '../service/hosting/secrets/secret-references.ts'
 import { bindFeeds } from '../trial/input/bind-feeds.ts'
 import { type PlanFile, readPlanFile } from '../stored/plans/plan-file.ts'
 import { type Release, releaseOfBuild } from '../stored/migrations/releases.ts'
@@ -87,7 +87,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     inVariant(workloadNamed(workload, [...workloads, ...REPLAYED_WORKLOADS]), variant)
   const bound = (stored: Plan) => {
     const workload = named(stored)
-    const operations = withValues(stored.workload, stored.operations)
+    const operations = withSecretValues(stored.workload, stored.operations)
     const hasSecrets = operations !== stored.operations
     return { hasSecrets, plan: bindFeeds(hasSecrets ? { ...stored, operations } : stored, workload), workload }
   }

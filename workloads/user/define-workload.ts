@@ -7,7 +7,7 @@ import fc, { type Arbitrary } from 'fast-check'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { Task } from '../../src/base/task.ts'
 import { secretsFromEnvironment } from '../../src/base/secrets/environment.ts'
-import { addSecret, declareHarmless } from '../../src/base/secrets/secrets.ts'
+import { addSecret, declareHarmless, noteCode } from '../../src/base/secrets/secrets.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
@@ -34,6 +34,7 @@ import {
 import { type ClusterDefinition, givenClusterOf } from './given-cluster.ts'
 import type { NemesisContext } from './nemesis-context.ts'
 import { checkCrashes, compareCrashes } from './operations/crashes.ts'
+import { codeOfDefinition } from './definition-code.ts'
 import { userResult } from './user-result.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
@@ -200,7 +201,9 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
   const file = callingFile()
   const surroundings = { feeders: feedersOf(definition), folder: folderOfFile(file), checksOperations }
   declareHarmless(definition.harmless ?? [], surroundings.folder)
-  for (const secret of secretsFromEnvironment(definition, file)) addSecret(secret)
+  const code = codeOfDefinition(file)
+  noteCode(code)
+  for (const secret of secretsFromEnvironment(definition, code)) addSecret(secret)
   const given = givenOf(definition, surroundings.folder)
   // Workers on other machines compare definitions, and so also what the files of the cluster say.
   const withCluster = { ...definition, described: given.cluster }

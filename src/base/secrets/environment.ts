@@ -2,7 +2,7 @@
  * Finds the variables of the machine that a definition uses. Like the values of `.env`, they are secrets unless they
  * are harmless, because that is how CI passes secrets, under any name.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { delimiter, dirname, isAbsolute, parse } from 'node:path'
 import { isPlainObject } from '../kinds.ts'
 import { isHarmless } from './env-file.ts'
@@ -31,23 +31,26 @@ const secretsAmong = (variables: Variables): readonly KnownSecret[] =>
 
 function textsIn(data: unknown): readonly string[] {
   if (typeof data === 'string') return [data]
+  if (data instanceof URL) return [data.href]
+  if (data instanceof Uint8Array) return [Buffer.from(data).toString()]
   const isData = Array.isArray(data) || isPlainObject(data) || data === process.env
   return isData ? Object.values(data as object).flatMap(textsIn) : []
 }
 
+const COMMENT_LINES = /^\s*(?:\/\/|\/?\*).*/gm
+
 /**
- * A definition uses a variable if it has the value, whichever module has read it, or if its file names the variable,
- * as it does for a function that reads it. A value that the file spells out is a literal.
- * @param file the file with the definition, if it has one
+ * A definition uses a variable if it has the value, or if its code names the variable, since the value may be in a
+ * function or an arbitrary. A value that the code spells out is a literal.
+ * @param code the text of the definition's file and of the modules that it imports
  */
-export function secretsFromEnvironment(definition: object, file?: string): readonly KnownSecret[] {
-  const code = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8') : ''
+export function secretsFromEnvironment(definition: object, code: string): readonly KnownSecret[] {
   const readsVariables = /\b(?:process|meta)\.env\b|['"](?:node:)?process['"]/.test(code)
   // A path may have any variable by coincidence, such as the name of the user or of the repository.
   const given = textsIn(definition)
-    .filter(text => !isPathHere(text))
     .join('\n')
-  const named = new Set(readsVariables ? code.split(/\W+/) : [])
+    .replace(/(?<!\S)\S*[\\/]\S*/g, word => (isPathHere(word) ? '' : word))
+  const named = new Set(readsVariables ? code.replace(COMMENT_LINES, '').split(/\W+/) : [])
   return secretsAmong(process.env).filter(({ name, value }) => {
     const isUsed = named.has(name) || encodingsOf(value.trim()).some(form => has(given, form))
     return isUsed && !has(code, { text: value.trim(), isEmbedded: false })

@@ -15,7 +15,8 @@ const CLASS = /^(?:[a-z][a-z\d_]*\.){2,}[A-Z][\w$]*$/
 /** The host and path of a URL, for which there are other rules. */
 const LOCATION = /(:\/\/(?:[^\s/]*@)?)[^\s?;,"']*/g
 
-const isWord = (piece: string): boolean => piece.length >= 3 && /[aeiouy]/i.test(piece) && !/[^aeiouy]{6}/i.test(piece)
+export const isWord = (piece: string): boolean =>
+  piece.length >= 3 && /[aeiouy]/i.test(piece) && !/[^aeiouy]{6}/i.test(piece)
 
 /** Random text changes between capitals, small letters and digits so often that little of it reads as words. */
 function isScrambled(run: string): boolean {

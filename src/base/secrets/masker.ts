@@ -2,7 +2,7 @@
 import { unescape } from 'node:querystring'
 import { isSecretName } from './env-file.ts'
 import type { FieldSecret } from './field-secrets.ts'
-import { isOwnWordAt } from './own-words.ts'
+import { isOwnName, isOwnWordAt } from './own-words.ts'
 import { formsOf, isRandom, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch } from './spellings.ts'
 
@@ -29,7 +29,9 @@ export type TextKind = 'data' | 'sentence'
 const MIN_CUT_LENGTH = 8
 
 /** Fields by which code tells things apart. A password that happens to be `crash` must not change them. */
-const DISCRIMINATOR = /^(?:kind|type|f|phase|role|state|status|verdict|anomaly|checkers?|guarantee|owed|fix|source)$/
+const DISCRIMINATOR = /^(?:kind|type|phase|role|state|status|verdict|guarantee|owed|fix|source)$/
+/** Such fields whose values a user may name. */
+const USERS_DISCRIMINATOR = /^(?:f|anomaly|checkers?)$/
 const WORD = /^[a-z]+(?:-[a-z]+)*$/i
 
 /** `console.log` shows a Buffer as pairs of hexadecimal digits. */
@@ -52,6 +54,8 @@ export class Masker {
   private readonly fields: readonly FieldSecret[]
   /** A message stands in several rows of a trace, and readers know it again by its identity. */
   private copies = { data: new WeakMap<object, unknown>(), sentence: new WeakMap<object, unknown>() }
+  /** The same few names of fields occur in every row. */
+  private readonly plainKeys = new Set<string>()
 
   constructor(secrets: Iterable<{ readonly name: string; readonly value: string }>, options: MaskerOptions) {
     this.options = options
@@ -72,13 +76,17 @@ export class Masker {
 
   /** Call this when a label has changed. */
   forgetCopies(): void {
+    this.plainKeys.clear()
     this.copies = { data: new WeakMap(), sentence: new WeakMap() }
   }
 
   /** @param field the name under which the value stands, if any */
   mask(value: unknown, kind: TextKind, field = ''): unknown {
-    if (typeof value === 'string')
-      return DISCRIMINATOR.test(field) && WORD.test(value) ? value : this.hide(value, kind, field, maskOfText)
+    if (typeof value === 'string') {
+      if (USERS_DISCRIMINATOR.test(field) && WORD.test(value)) return value
+      const shown = this.hide(value, kind, field, maskOfText)
+      return shown !== value && DISCRIMINATOR.test(field) && isOwnName(value) ? value : shown
+    }
     if (typeof value === 'number' && this.fields.some(one => one.isNamed(field))) {
       const shown = this.mask(String(value), 'data', field)
       return shown === String(value) ? value : shown
@@ -110,15 +118,23 @@ export class Masker {
     const isWeak = (name: unknown): boolean => typeof name === 'string' && this.fields.some(one => one.isNamed(name))
     // A union of Avro wraps its value in an object, and the evidence of a wrong value names its column beside it.
     const owner = [field, Reflect.get(value, 'column')].find(isWeak)
-    // Keys are masked only where they are data, such as addresses with their counts.
     const copy = entries.map(([key, inner]) => [
-      /^[a-z-]+$/i.test(key) ? key : this.mask(key, 'data'),
+      this.maskedKey(key),
       this.mask(inner, key === 'evidence' ? 'data' : kind, isWeak(key) ? key : (owner ?? key)),
     ])
     const isSame = copy.every(
       ([key, inner], index) => key === entries[index]![0] && Object.is(inner, entries[index]![1]),
     )
     return isSame ? value : Object.fromEntries(copy)
+  }
+
+  /** A key may be data, such as an address with its count. */
+  private maskedKey(key: string): string {
+    if (this.plainKeys.has(key)) return key
+    const shown = this.hide(key, 'data', '', maskOfText)
+    if (shown !== key && !isOwnName(key)) return shown
+    if (WORD.test(key)) this.plainKeys.add(key)
+    return key
   }
 
   private hide(text: string, kind: TextKind, field: string, maskOf: MaskOf): string {

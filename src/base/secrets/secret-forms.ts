@@ -1,4 +1,5 @@
 /** The texts by which a confidential value may show in output: the value, its parts, and their usual encodings. */
+import { isWord } from './generated-parts.ts'
 
 /** Shorter texts would match everywhere. */
 export const MIN_LENGTH = 4
@@ -35,8 +36,8 @@ export const encodingsOf = (part: string): readonly SecretForm[] => [
 export const secretPartsOf = (value: string): readonly string[] =>
   [...new Set([value, value.trim(), ...partsOf(value)])].filter(({ length }) => length >= MIN_LENGTH)
 
-/** A word with a version, such as `v1`, `oauth2` or `v1beta1`. */
-const VERSIONED_WORD = /^(?:v\d)?[a-z]{1,6}\d$/
+/** An abbreviation, a year, or a word with a version, such as `sms`, `2027`, `oauth2` or `v1beta1`. */
+const SHORT_NAME = /^(?:[a-z]{0,4}|\d{1,4}|(?:v\d)?[a-z]{1,6}\d)$/
 
 /** Tells whether `part` is the path of a URL in `value`, or a segment of it, and has only ordinary words. */
 export function isOrdinaryPathOf(value: string, part: string): boolean {
@@ -44,8 +45,10 @@ export function isOrdinaryPathOf(value: string, part: string): boolean {
     const [, origin = '', path = '', rest = ''] = /^(.*?\/\/[^/?#]*)([^?#]*)(.*)$/s.exec(url) ?? []
     return path.includes(part) && (part.startsWith('/') || !`${origin} ${rest}`.includes(part))
   }
-  const isOrdinary = (segment: string): boolean => !isRandom(segment) || VERSIONED_WORD.test(segment)
-  return (value.match(URLS) ?? []).some(isOfPath) && part.split('/').every(isOrdinary)
+  const isOrdinary = (piece: string): boolean => SHORT_NAME.test(piece) || isWord(piece)
+  const isOrdinarySegment = (segment: string): boolean =>
+    SHORT_NAME.test(segment) || (!isRandom(segment) && segment.split(/[._-]/).every(isOrdinary))
+  return (value.match(URLS) ?? []).some(isOfPath) && part.split('/').every(isOrdinarySegment)
 }
 
 /** Unlike a word, such as `services` in a path or `Server` in a connection string. */

@@ -38,6 +38,7 @@ const revealed = new Map<string, Revealed>()
 /** Names and sources that the user has declared harmless. */
 const harmless = new Set<string>()
 const visible = new Set<string>()
+const codeOfDefinitions = new Set<string>()
 /** What is derived from the state above, on demand. */
 let derived: { labels?: Labels; all?: Masker; credentials?: Masker } = {}
 
@@ -84,7 +85,20 @@ export function declareHarmless(entries: readonly string[], folder: string): voi
   if (entries.length > 0) derived = {}
 }
 
-export const isDeclaredHarmless = ({ name, source }: KnownSecret): boolean => harmless.has(name) || harmless.has(source)
+/** The variable of the machine from which a setting of a definition has its value, or else the secret itself. */
+export function originOf(secret: KnownSecret): KnownSecret {
+  if (!secret.source.startsWith('definition:')) return secret
+  return projectSecretsKnown().find(({ source, value }) => source === 'environment' && value === secret.value) ?? secret
+}
+
+export const isDeclaredHarmless = (secret: KnownSecret): boolean =>
+  harmless.size > 0 && [secret, originOf(secret)].some(({ name, source }) => harmless.has(name) || harmless.has(source))
+
+export const noteCode = (code: string): void => void codeOfDefinitions.add(code)
+
+/** Tells whether the code of a definition has the value as a string. */
+export const isLiteral = (value: string): boolean =>
+  [...codeOfDefinitions].some(code => ["'", '"', '`'].some(quote => code.includes(quote + value + quote)))
 
 /** Names that a plan has, such as those of topics, are no secrets: its token shows them. */
 export function keepVisible(texts: readonly string[]): void {
@@ -104,6 +118,7 @@ export function forgetSecrets(): void {
   ofProject.clear()
   revealed.clear()
   harmless.clear()
+  codeOfDefinitions.clear()
   derived = {}
 }
 
@@ -187,8 +202,8 @@ export function maskedOutput<T>(value: T): T {
 }
 
 /**
- * Tells whether the value has a part or an encoding of a credential. Only the secrets of the project count, so that the
- * answer does not depend on the earlier trials of the thread.
+ * Tells whether the value has a part or an encoding of a credential. Only the secrets of the project count, and not
+ * those that the traffic of earlier trials has revealed.
  */
 export function hasCredential(value: unknown): boolean {
   const isWanted = (secret: Secret): boolean => mayBeCredential(secret) && !/^[a-z]+$/i.test(secret.text)

@@ -8,7 +8,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import { type Fingerprint, shortHash } from '../../campaign/fleet/fingerprint.ts'
 import { buildId } from '../../stored/build-id.ts'
-import { importedNames, withImports } from '../run/imported-files.ts'
+import { importedNames, withImports } from '../../base/files/imported-files.ts'
 import { isService } from '../../config/workload-kind.ts'
 import { asService, type ServiceWorkload } from '../../../workloads/kinds.ts'
 

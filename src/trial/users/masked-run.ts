@@ -1,15 +1,13 @@
 /** Keeps the secrets of a service out of all that a run hands to its caller: result, observations and errors. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { forgetOldCredentials, keepVisible, masked, maskedSentences } from '../../base/secrets/secrets.ts'
+import { noteOperationNames } from '../../base/secrets/own-words.ts'
 import type { Observer } from '../../simulator/api/observation.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
 import { isAsync } from '../../config/workload-kind.ts'
-
-/** Any other name of an operation may be made of data. */
-const OPERATION_NAME = /^[a-z-]+$/i
 
 export async function runMasked<Options extends RunOptions>(
   plan: Plan,
@@ -24,7 +22,7 @@ export async function runMasked<Options extends RunOptions>(
     const result = await run({ ...options, observers: (options.observers ?? []).map(maskedObserver) })
     // The other fields hold only what the simulator has named, and runs are compared and repeated by them.
     const { results, findings, history } = result
-    keepVisible([...new Set(history.map(({ f }) => f))].filter(f => OPERATION_NAME.test(f)))
+    noteOperationNames(history.map(({ f }) => f))
     return { ...result, ...maskedSentences({ results, findings }), history: masked(history) }
   })
 }

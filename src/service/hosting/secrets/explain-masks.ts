@@ -1,7 +1,7 @@
 /** Says where the masks in the text of a failure come from, and how to see a value that is no secret. */
 import { groupBy } from '../../../base/group-by.ts'
 import { isEnvFile, isSecretName } from '../../../base/secrets/env-file.ts'
-import { type KnownSecret, secretsByLabel } from '../../../base/secrets/secrets.ts'
+import { type KnownSecret, originOf, secretsByLabel } from '../../../base/secrets/secrets.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { holdsCredential, sourceFrom, withReferences } from './secret-references.ts'
 
@@ -34,7 +34,7 @@ function sourcesOfMasks(text: string, workload: string): string | undefined {
   const shown = new Map<string, KnownSecret>()
   for (const [, label, name] of text.matchAll(MASKS)) {
     const secret = secrets.get(label!) ?? secrets.get(name!)
-    if (secret !== undefined) shown.set(`[${secrets.has(label!) ? label : name}]`, secret)
+    if (secret !== undefined) shown.set(`[${secrets.has(label!) ? label : name}]`, originOf(secret))
   }
   if (shown.size === 0) return undefined
   const placeOf = (secret: KnownSecret): string => {

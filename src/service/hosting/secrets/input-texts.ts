@@ -1,5 +1,6 @@
 /** Visits the texts that a user's generators have put into the operations of a plan. */
 import { isPlainObject } from '../../../base/kinds.ts'
+import { generatedPartsOf } from '../../../base/secrets/generated-parts.ts'
 
 type Change = (text: string) => string
 
@@ -34,7 +35,7 @@ function inJson(json: unknown, change: Change): unknown {
   return mapFields(json, (name, part) => {
     if (name === '$bytes') return [name, btoa(change(atob(String(part))))]
     const isCode = name === 'f' && /^[a-z-]+$/i.test(String(part))
-    const isPlainName = Array.isArray(json) || /^\$?[a-z-]+$/i.test(name)
+    const isPlainName = Array.isArray(json) || (/^\$?[a-z]+$/i.test(name) && generatedPartsOf('', name).length === 0)
     return [isPlainName ? name : change(name), isCode ? part : inJson(part, change)]
   })
 }

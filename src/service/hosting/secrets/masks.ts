@@ -48,7 +48,7 @@ export class Masks {
   }
 
   /** @param isShown tells which forms are not hidden. Their masks are still revealed, since stored runs have them. */
-  add(name: string, value: string, isShown: (text: string) => boolean = () => false): void {
+  add(name: string, value: string, isShown: (form: SecretForm) => boolean = () => false): void {
     const { labels, counts, visible } = this
     for (const form of namedForms(value)) {
       const text = Buffer.from(form.text).toString('latin1')
@@ -67,8 +67,8 @@ export class Masks {
       const isOrdinary = form.isOrdinaryPath === true && !isSecretName(name)
       const secret = { ...form, label, name, mask, ...(isOrdinary && { host: URL.parse(value)?.host ?? '' }) }
       this.secrets.push(secret)
-      if (!isShown(form.text)) this.search.add(secret)
-      if (isOrdinary || isShown(form.text)) this.masks.delete(text)
+      if (!isShown(form)) this.search.add(secret)
+      if (isOrdinary || isShown(form)) this.masks.delete(text)
     }
   }
 
@@ -96,6 +96,11 @@ export class Masks {
       end = match.end
     }
     return shown + text.slice(end)
+  }
+
+  /** Each part is masked by itself, because an injection point is named without the host. */
+  hideAddress(host: string, path: string): string {
+    return this.hide(host) + this.hide(path, undefined, host)
   }
 
   /** All secrets of one name get the same mask, so that a path is the same in every run, whichever token it has. */

@@ -3,6 +3,7 @@
  * cannot see which files a real process reads, so it searches all likely env and configuration files.
  */
 import { dirname, join, relative, resolve, sep } from 'node:path'
+import { codeOfDefinition } from '../../../../workloads/user/definition-code.ts'
 import { bytesOf } from '../../../../workloads/user/input/stored-data.ts'
 import { credentialsIn, declaredCredentialsIn } from '../../../base/secrets/credentials.ts'
 import { secretsFromEnvironment, secretsOfOptions } from '../../../base/secrets/environment.ts'
@@ -12,6 +13,7 @@ import {
   isDeclaredHarmless,
   keepVisible,
   type KnownSecret,
+  noteCode,
   type SecretSource,
 } from '../../../base/secrets/secrets.ts'
 import { SCRAM_PASSWORD } from '../../../kafka/wire/sasl/authentication.ts'
@@ -40,15 +42,35 @@ const CONFIG_FOLDERS = ['.', 'config', 'configs', 'conf', 'src/main/resources']
 /** A symbol stays in the copies of a definition, and is no field that a user could set. */
 const ENVIRONMENT = Symbol('the secrets that a definition takes from the environment')
 
+interface OfEnvironment {
+  readonly secrets: readonly KnownSecret[]
+  readonly code: string
+}
+
+const environmentOf = (definition: ServiceDefinition): OfEnvironment =>
+  Reflect.get(definition, ENVIRONMENT) ?? { secrets: [], code: '' }
+
 /**
  * Adds what the definition takes from the machine's environment, for `projectSecrets`.
  * @param options the definition as the user wrote it, without defaults and samples
  * @param file the file with the definition, if it has one
  */
 export function withEnvironment<T extends ServiceDefinition>(definition: T, options: object, file?: string): T {
+  const code = codeOfDefinition(file)
+  noteCode(code)
   const inherited = { ...inheritedVariables(process.env), JAVA_TOOL_OPTIONS: process.env['JAVA_TOOL_OPTIONS'] }
   const ofOptions = definition.command === undefined ? [] : secretsOfOptions(inherited)
-  return { ...definition, [ENVIRONMENT]: [...secretsFromEnvironment(options, file), ...ofOptions] }
+  return { ...definition, [ENVIRONMENT]: { code, secrets: [...secretsFromEnvironment(options, code), ...ofOptions] } }
+}
+
+/** The sinks of real processes are named after masked calls, so a name that is made of a variable needs its masks. */
+export function withMaskedSinks<T extends ServiceDefinition>(definition: T, folder: string): T {
+  const { command, sinks } = definition
+  if (command === undefined || sinks === undefined || environmentOf(definition).secrets.length === 0) return definition
+  const { masks } = projectSecrets(definition, folder)
+  const hide = (sink: string): string =>
+    sink.replace(/(?<=:\/\/|^host )([^/]*)(.*)/, (_, host: string, path: string) => masks.hideAddress(host, path))
+  return { ...definition, sinks: Object.fromEntries(Object.entries(sinks).map(([sink, one]) => [hide(sink), one])) }
 }
 
 const known = new WeakMap<ServiceDefinition, ProjectSecrets>()
@@ -94,7 +116,7 @@ function findSecrets(definition: ServiceDefinition, folder: string): ProjectSecr
   const ofResponses = Object.values(definition.responses ?? {})
     .flatMap(body => (typeof body === 'function' || body === undefined ? [] : declaredIn({ body: bytesOf(body) })))
     .map(([name, value]): KnownSecret => ({ name, value, source: own }))
-  const ofEnvironment: readonly KnownSecret[] = Reflect.get(definition, ENVIRONMENT) ?? []
+  const { secrets: ofEnvironment, code } = environmentOf(definition)
   declareHarmless(definition.harmless ?? [], folder)
   for (const secret of [...ofSettings, ...ofResponses, ...ofEnvironment]) addSecret(secret)
   const visible = [definition, ...definition.feeds, ...(definition.writes ?? [])].map(({ name }) => name)
@@ -104,25 +126,24 @@ function findSecrets(definition: ServiceDefinition, folder: string): ProjectSecr
     settings,
     ofSamples,
     ofEnvironment,
-    masks: masksOf([...ofSettings, ...ofSamples, ...ofResponses, ...ofEnvironment], definition, visible),
+    masks: masksOf([...ofSettings, ...ofSamples, ...ofResponses, ...ofEnvironment], code, visible),
     passwords: [...new Set([SCRAM_PASSWORD, ...passwords, ...ofSettings.map(({ value }) => value)])],
   }
 }
 
-function masksOf(
-  secrets: readonly KnownSecret[],
-  { sinks = {} }: ServiceDefinition,
-  visible: readonly string[],
-): Masks {
+function masksOf(secrets: readonly KnownSecret[], code: string, visible: readonly string[]): Masks {
   const masks = new Masks([], visible)
-  // A sink of a real process is named after the masked call, and CI may give an address that `sinks` spells out.
-  const isInSink = (text: string): boolean => Object.keys(sinks).some(sink => sink.includes(text))
-  for (const secret of secrets)
+  for (const secret of secrets) {
+    // CI may give an address whose host the definition spells out, as it does in `sinks`.
+    const host = secret.source === 'environment' ? URL.parse(secret.value)?.hostname : undefined
+    const isSpelled = Boolean(host) && code.includes(host!)
+    const isHarmless = isDeclaredHarmless(secret)
     masks.add(
       secret.name,
       secret.value,
-      text => isDeclaredHarmless(secret) || (secret.source === 'environment' && isInSink(text)),
+      form => isHarmless || (isSpelled && (form.text === host || !!form.isOrdinaryPath)),
     )
+  }
   return masks
 }
 

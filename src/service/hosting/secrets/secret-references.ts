@@ -4,9 +4,15 @@
  * source again. The fields of a reference and the order of `secretPartsOf` are part of the stored formats.
  */
 import { isAbsolute, relative, resolve, sep } from 'node:path'
-import { isEnvFile, isExampleFile } from '../../../base/secrets/env-file.ts'
+import { isEnvFile, isExampleFile, isSecretName } from '../../../base/secrets/env-file.ts'
 import { inJson, isOrdinaryPathOf, isRandom, secretPartsOf } from '../../../base/secrets/secret-forms.ts'
-import { hasCredential, type KnownSecret, projectSecretsKnown, searchedSecrets } from '../../../base/secrets/secrets.ts'
+import {
+  hasCredential,
+  isLiteral,
+  type KnownSecret,
+  projectSecretsKnown,
+  searchedSecrets,
+} from '../../../base/secrets/secrets.ts'
 import { literalPattern, wordPattern } from '../../../base/secrets/spellings.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { isPlainFile } from '../../../formats/read-text.ts'
@@ -17,6 +23,7 @@ import { withInputTexts } from './input-texts.ts'
 
 const REFERENCES = /\{\{secret:(source=[^{}]*)\}\}/g
 const FILE = 'file:'
+const LOST = 'none'
 
 const ENCODINGS: Readonly<Record<string, (text: string) => string>> = {
   plain: text => text,
@@ -42,6 +49,9 @@ export const sourceFrom = (workload: string, { source }: KnownSecret): string =>
 const valuesOf = (name: string, source: string): readonly string[] =>
   projectSecretsKnown().flatMap(one => (one.name === name && one.source === source ? one.value : []))
 
+const isPublic = ({ name, value }: KnownSecret, part: string): boolean =>
+  isOrdinaryPathOf(value, part) && !isSecretName(name)
+
 function referenceTo(secret: KnownSecret, workload: string, part: number, encoding: string): string {
   const number = valuesOf(secret.name, secret.source).indexOf(secret.value) + 1
   const fields = new URLSearchParams({
@@ -56,7 +66,8 @@ function referenceTo(secret: KnownSecret, workload: string, part: number, encodi
 
 /** @param operations any value that contains operations of the workload. It is returned itself if it has no secret */
 export function withReferences<T>(workload: string, operations: T): T {
-  const secrets = searchedSecrets()
+  // A generator may have a word of `.env` by coincidence. Its token must not depend on that file.
+  const secrets = searchedSecrets().filter(({ value }) => !isLiteral(value) || hasCredential(value))
   if (secrets.length === 0) return operations
   const texts = new Set<string>()
   withInputTexts(operations, text => (texts.add(text), text))
@@ -64,7 +75,7 @@ export function withReferences<T>(workload: string, operations: T): T {
   const found = new Map<string, { readonly reference: string; readonly pattern: string }>()
   for (const secret of secrets)
     for (const [index, part] of secretPartsOf(secret.value).entries())
-      for (const [encoding, encode] of isOrdinaryPathOf(secret.value, part) ? [] : Object.entries(ENCODINGS)) {
+      for (const [encoding, encode] of isPublic(secret, part) ? [] : Object.entries(ENCODINGS)) {
         const text = encode(part)
         if (found.has(text) || !all.includes(text)) continue
         const pattern = isRandom(part) ? literalPattern(text) : wordPattern(text)
@@ -80,16 +91,26 @@ export function withReferences<T>(workload: string, operations: T): T {
 export const holdsCredential = (operations: unknown): boolean =>
   hasCredential(withInputTexts(operations, text => text.replace(REFERENCES, '')))
 
+/** For a token that must exist. A text that still has a credential becomes a reference that no replay can follow. */
+export const withoutCredentials = <T>(operations: T): T =>
+  withInputTexts(operations, text => (hasCredential(text.replace(REFERENCES, '')) ? `{{secret:source=${LOST}}}` : text))
+
 /**
  * Undoes `withReferences`. Call this after the workload has been defined.
  * @throws TrialError('config') if a value is not available
  */
-export const withValues = <T>(workload: string, operations: T): T =>
+export const withSecretValues = <T>(workload: string, operations: T): T =>
   withInputTexts(operations, text => text.replace(REFERENCES, (_, fields: string) => valueOf(workload, fields)))
 
 function valueOf(workload: string, fields: string): string {
   const reference = Object.fromEntries(new URLSearchParams(fields))
   const { source = '', name = '', number = '1', part = '0', encoding = 'plain' } = reference
+  if (source === LOST)
+    throw new TrialError(
+      'config',
+      'the input of this trial has a secret in an encoding to which a token cannot refer',
+      'run the campaign again with its seed',
+    )
   const file = source.startsWith(FILE) ? source.slice(FILE.length) : undefined
   const values = valuesOf(name, file === undefined ? source : FILE + readFile(file, folderOf(workload)))
   // CI has a variable in its environment that a laptop has in `.env`.
@@ -101,7 +122,7 @@ function valueOf(workload: string, fields: string): string {
   throw new TrialError(
     'config',
     `the input of this trial has a secret, ${name} from ${where}, which is not available here`,
-    'provide it as where the trial ran',
+    source === 'environment' ? `set the variable ${name}` : `add ${name} to ${where}`,
   )
 }
 

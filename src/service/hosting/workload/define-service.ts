@@ -47,7 +47,7 @@ import { observeRun } from '../../verdict/observation/observe-run.ts'
 import { COMPARISON } from '../../verdict/comparison.ts'
 import { compareRun } from '../../verdict/compare-run.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { projectSecrets, withEnvironment } from '../secrets/project-secrets.ts'
+import { projectSecrets, withEnvironment, withMaskedSinks } from '../secrets/project-secrets.ts'
 import { factsOf } from './service-facts.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 import { REJECTS_LARGE, rejectsLarge } from '../../verdict/exemptions/large-records.ts'
@@ -114,8 +114,8 @@ export function serviceIn(folder: string, options: ServiceOptions, file?: string
   const sampled = withSamples(checkedOptions(options), folder)
   const given = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)
-  const { definition: merged, warnings } = mergeWrittenFeeds(resolveService(given))
-  const definition = withEnvironment(merged, options, file)
+  const withMasks = withMaskedSinks(withEnvironment(given, options, file), folder)
+  const { definition, warnings } = mergeWrittenFeeds(resolveService(withMasks))
   const { masks } = projectSecrets(definition, folder)
   const hide = (name: string): string => masks.hideInName(name)
   const simulated = withEnvFiles(definition, folder)

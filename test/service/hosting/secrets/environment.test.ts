@@ -3,8 +3,14 @@ import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { secretsFromEnvironment, secretsOfOptions } from '../../../../src/base/secrets/environment.ts'
-import { forgetSecrets } from '../../../../src/base/secrets/secrets.ts'
-import { projectSecrets, withEnvironment } from '../../../../src/service/hosting/secrets/project-secrets.ts'
+import { declareHarmless, forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
+import { explainMasks } from '../../../../src/service/hosting/secrets/explain-masks.ts'
+import {
+  projectSecrets,
+  withEnvironment,
+  withMaskedSinks,
+} from '../../../../src/service/hosting/secrets/project-secrets.ts'
+import { codeOfDefinition } from '../../../../workloads/user/definition-code.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
@@ -12,12 +18,13 @@ afterEach(forgetSecrets)
 afterAll(removeFolders)
 
 const folder = emptyFolder()
+writeFileSync(join(folder, 'settings.mjs'), 'export const DOOR = process.env.PARTNER_DOOR')
 
 function isSecret(value: string, definition: object, code = ''): boolean {
   const file = join(folder, 'trial.config.ts')
   writeFileSync(file, code)
   vi.stubEnv('PARTNER_DOOR', value)
-  return secretsFromEnvironment(definition, file).some(({ name }) => name === 'PARTNER_DOOR')
+  return secretsFromEnvironment(definition, codeOfDefinition(file)).some(({ name }) => name === 'PARTNER_DOOR')
 }
 
 it.each<[string, string, object, string?]>([
@@ -26,6 +33,9 @@ it.each<[string, string, object, string?]>([
   ['escaped in a URL', 'a b&c', { env: { A: 'https://me:a%20b%26c@host' } }],
   ['encoded in a header', 'sesame', { feeds: [{ headers: { a: btoa('me:sesame') } }] }],
   ['read by a function', 'sesame', {}, 'const value = () => process.env.PARTNER_DOOR'],
+  ['read by an imported module', 'sesame', {}, "import { DOOR } from './settings.mjs'"],
+  ['in a command that begins with a path', 'sesame', { command: '/bin/sh run.sh --door sesame' }],
+  ['in bytes', 'sesame', { responses: { a: Buffer.from('sesame') } }],
   ['a URL whose user is named like a folder', 'amqp://tmp:sesame@host', { env: { A: 'amqp://tmp:sesame@host' } }],
 ])('a value is a secret if it is %s', (_, value, definition, code) => {
   expect(isSecret(value, definition, code)).toBe(true)
@@ -34,6 +44,7 @@ it.each<[string, string, object, string?]>([
 it.each<[string, string, object, string?]>([
   ['not used', 'sesame', { env: { A: 'sesameseed' } }],
   ['a literal of the file', 'billing', { env: { A: 'billing' } }, "env: { A: 'billing' }"],
+  ['named only in a comment', 'sesame', {}, '// Not PARTNER_DOOR.\nprocess.env.OTHER'],
   ['harmless', 'localhost:9092', { env: { A: 'localhost:9092' } }],
   ['a list of paths', [folder, '/missing/bin'].join(delimiter), {}, 'process.env.PARTNER_DOOR'],
   ['a part of a path', 'runner', { cwd: join(folder, 'runner') }],
@@ -46,10 +57,27 @@ it('the options that a real process inherits may have secrets', () => {
   expect(secrets).toEqual([{ name: 'door', value: 'open sesame', source: 'environment' }])
 })
 
-it('an address from the environment is masked in a recording, unless a sink spells it out', () => {
-  const env = { A: 'https://chat.example/a' }
+it('an address from the environment is masked in a recording and in `sinks`, unless the code has its host', () => {
+  const env = { A: 'https://chat.example/open-sesame-please' }
   vi.stubEnv('PARTNER_DOOR', env.A)
-  const hidden = (sinks: Record<string, object>): string =>
-    projectSecrets(withEnvironment({ name: 'a', feeds: [], env, sinks }, { env }), folder).masks.hide('chat.example')
-  expect([hidden({}), hidden({ 'POST https://chat.example/a': {} })]).toEqual(['[PARTNER_DOOR.host]', 'chat.example'])
+  const shown = (code: string) => {
+    const file = join(folder, 'trial.config.ts')
+    writeFileSync(file, code)
+    const options = { name: 'a', command: ['a'], feeds: [], env, sinks: { [`POST ${env.A}`]: {} } }
+    const definition = withMaskedSinks(withEnvironment(options, options, file), folder)
+    return [...Object.keys(definition.sinks), projectSecrets(definition, folder).masks.hide('chat.example')]
+  }
+  expect(shown('')).toEqual(['POST https://[PARTNER_DOOR.host]/[PARTNER_DOOR.path]', '[PARTNER_DOOR.host]'])
+  expect(shown("'host chat.example'")).toEqual(['POST https://chat.example/[PARTNER_DOOR.path]', 'chat.example'])
+})
+
+it('a setting whose value comes from the environment is harmless if its variable is', () => {
+  const env = { A: 'DUMMY-0b8f6c1e52a74d39' }
+  vi.stubEnv('PARTNER_DOOR', env.A)
+  projectSecrets(withEnvironment({ name: 'a', feeds: [], env }, { env }), folder)
+  expect(explainMasks([masked(env.A)], { workload: 'a', operations: [] })).toEqual([
+    "Masked: [A] from the environment. If PARTNER_DOOR holds no secret, add to the definition: `harmless: ['PARTNER_DOOR']`",
+  ])
+  declareHarmless(['PARTNER_DOOR'], folder)
+  expect(masked(env.A)).toBe(env.A)
 })

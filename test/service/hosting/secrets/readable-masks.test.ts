@@ -46,6 +46,8 @@ it.each([
   ['BILLING_URL', 'https://billing.example/oauth2/token', 'POST /oauth2/token', 'POST /oauth2/token'],
   ['BILLING_URL', 'https://billing.example/api/v1/', 'https://billing.example/api/v1/a', '[BILLING_URL]/a'],
   ['BILLING_URL', 'https://billing.example/a/T0K3N1/', 'POST /a/T0K3N1/b', 'POST /[BILLING_URL]/b'],
+  ['SLACK_URL', 'https://chat.example/a/471108154298765', 'POST /a/471108154298765', 'POST /[SLACK_URL]'],
+  ['SLACK_URL', 'https://chat.example/a/qzxkwvbnmrtplsd', 'POST /a/qzxkwvbnmrtplsd', 'POST /[SLACK_URL]'],
   ['WEBHOOK_URL', 'https://chat.example/hooks/sesame', 'POST /hooks/sesame', 'POST /[WEBHOOK_URL]'],
 ])('with %s=%s, %s is shown as %s', (name, value, text, expected) => {
   add('.env', name, value)
@@ -71,6 +73,21 @@ it('a plain word is masked in data, but not where the harness uses it', LONG, ()
     evidence: ['a [DB_PASSWORD]'],
   })
   expect([maskedOutput(shown), masked('a record')]).toEqual([shown, 'a [DB_PASSWORD]'])
+})
+
+it("a word of the harness is masked in a service's sentence", LONG, () => {
+  add('.env', 'DB_PASSWORD', 'admin')
+  expect(maskedSentences('login failed with admin for app')).toBe('login failed with [DB_PASSWORD] for app')
+})
+
+it('a secret is masked as a key and as a state, unless the harness has that name', LONG, () => {
+  add('.env', 'DOOR', 'winter-garden', 'crash', 'clientId')
+  expect(masked({ 'winter-garden': 1, state: 'winter-garden', kind: 'crash', clientId: 'crash' })).toEqual({
+    '[DOOR]': 1,
+    state: '[DOOR]',
+    kind: 'crash',
+    clientId: '[DOOR~2]',
+  })
 })
 
 it('one line names the sources of the masks, and its advice removes them', () => {

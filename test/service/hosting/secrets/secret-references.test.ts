@@ -2,11 +2,16 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, expect, it } from 'vitest'
-import { addSecret, declareHarmless, forgetSecrets } from '../../../../src/base/secrets/secrets.ts'
+import { addSecret, declareHarmless, forgetSecrets, noteCode } from '../../../../src/base/secrets/secrets.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { noteFileRead } from '../../../../src/service/hosting/secrets/file-settings.ts'
-import { noteFolderOf, withReferences, withValues } from '../../../../src/service/hosting/secrets/secret-references.ts'
+import {
+  noteFolderOf,
+  withoutCredentials,
+  withReferences,
+  withSecretValues,
+} from '../../../../src/service/hosting/secrets/secret-references.ts'
 import { decodeToken } from '../../../../src/stored/tokens/decode-token.ts'
 import { tokenOf } from '../../../../src/trial/input/resolve-token.ts'
 import { WORKLOADS } from '../../../../workloads/index.ts'
@@ -37,10 +42,10 @@ it.each<[string, (secret: string) => unknown]>([
   setVariable('CODE', before)
   const stored = withReferences('shop', operationsWith(dataOf(before)))
   expect(dummiesIn(JSON.stringify(stored))).toEqual([])
-  expect(withValues('shop', stored)).toEqual(operationsWith(dataOf(before)))
+  expect(withSecretValues('shop', stored)).toEqual(operationsWith(dataOf(before)))
   forgetSecrets()
   setVariable('CODE', now)
-  expect(withValues('shop', stored)).toEqual(operationsWith(dataOf(now)))
+  expect(withSecretValues('shop', stored)).toEqual(operationsWith(dataOf(now)))
 })
 
 it.each([
@@ -50,7 +55,7 @@ it.each([
 ])('%s is not stored in %j or %s', (secret, value, route, hidden) => {
   setVariable('CODE', secret)
   const stored = withReferences('shop', operationsWith(value, route))
-  const restored = withValues('shop', stored)
+  const restored = withSecretValues('shop', stored)
   expect(JSON.stringify(stored)).not.toContain(hidden)
   expect([valueIn(restored), restored[0].route]).toEqual([value, route])
 })
@@ -60,6 +65,26 @@ it('the name of an operation, a longer word and an ordinary path need no source'
   setVariable('ACCOUNTS_URL', 'https://accounts.example/api/v1/')
   const operations = operationsWith({ f: 'read', read: 'already' }, 'POST /api/v1/members')
   expect(withReferences('shop', operations)).toBe(operations)
+})
+
+it('a literal of the code stays in the input, unless it is a credential', () => {
+  setVariable('DB_USER', 'admin')
+  setVariable('API_KEY', 'DUMMY1')
+  noteCode("fc.constantFrom('admin', 'DUMMY1')")
+  const stored = valueIn(withReferences('shop', operationsWith(['admin', 'DUMMY1'])))
+  expect(stored).toEqual(['admin', '{{secret:source=environment&name=API_KEY}}'])
+})
+
+it('the plain path of a webhook gets a reference', () => {
+  setVariable('WEBHOOK_URL', 'https://chat.example/open/sesame')
+  expect(JSON.stringify(withReferences('shop', operationsWith('/open/sesame')))).not.toContain('sesame')
+})
+
+it('a token of real processes drops a text that no reference can restore, and its replay says so', () => {
+  setVariable('API_KEY', 'DUMMY9fQ2xLw7Zp')
+  const stored = withoutCredentials(withReferences('shop', operationsWith(btoa('a:DUMMY9fQ2xLw7Zp'))))
+  expect(valueIn(stored)).toBe('{{secret:source=none}}')
+  expect(() => withSecretValues('shop', stored)).toThrow('to which a token cannot refer')
 })
 
 function cloneWith(file: string, ids: readonly string[]): string {
@@ -78,7 +103,7 @@ it('a value of a file is found in another clone, also if only the service reads 
   expect(JSON.stringify(stored)).not.toContain(IDS[0])
   forgetSecrets()
   declareHarmless(['fixtures/accounts.json'], cloneWith('fixtures/accounts.json', IDS))
-  expect(valueIn(withValues('shop', stored))).toEqual(IDS.toReversed())
+  expect(valueIn(withSecretValues('shop', stored))).toEqual(IDS.toReversed())
 })
 
 it('a reference reads no file outside the repository', () => {
@@ -86,18 +111,18 @@ it('a reference reads no file outside the repository', () => {
   const folder = cloneWith('.git/HEAD', [])
   noteFolderOf('shop', folder)
   const fields = new URLSearchParams({ source: `file:${join(other, 'accounts.json')}`, name: 'id' })
-  expect(() => withValues('shop', operationsWith(`{{secret:${fields}}}`))).toThrow('not available here')
+  expect(() => withSecretValues('shop', operationsWith(`{{secret:${fields}}}`))).toThrow('not available here')
 })
 
 it('a variable that has moved to a file is found, and a missing one is named', () => {
   setVariable('CODE', 'DUMMY1')
   const stored = withReferences('shop', operationsWith('DUMMY1'))
   forgetSecrets()
-  expect(() => withValues('shop', stored)).toThrow(
+  expect(() => withSecretValues('shop', stored)).toThrow(
     expect.objectContaining({ code: 'config', message: expect.stringContaining('CODE from the environment') }),
   )
   addSecret({ name: 'CODE', value: 'DUMMY2', source: 'file:/project/.env' })
-  expect(valueIn(withValues('shop', stored))).toBe('DUMMY2')
+  expect(valueIn(withSecretValues('shop', stored))).toBe('DUMMY2')
 })
 
 const PLAN = generatePlan('a', DEFAULT_GENERATE_OPTIONS, WORKLOADS[0]!)

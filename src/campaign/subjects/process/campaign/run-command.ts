@@ -6,7 +6,7 @@ import type { Finding } from '../../../../../checkers/contract.ts'
 import { causesOf, type ReportedFailure } from '../../../../replay/run-store/report-failure.ts'
 import { count } from '../../../../base/text/words.ts'
 import { maskedSentences } from '../../../../base/secrets/secrets.ts'
-import { withValues } from '../../../../service/hosting/secrets/secret-references.ts'
+import { withSecretValues } from '../../../../service/hosting/secrets/secret-references.ts'
 import { harnessLimitsHit, secretsInData } from '../../../../trial/process/recording-warnings.ts'
 import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
 import { runSubjects } from '../../core/run-subjects.ts'
@@ -105,7 +105,7 @@ export async function runCommand(
   run: CommandRun,
   output: CampaignOutput,
 ): Promise<SweepSummary & { readonly hasMissedFaults: boolean }> {
-  const only = run.only && withValues(workload.name, run.only)
+  const only = run.only && withSecretValues(workload.name, run.only)
   const subject = processSubject(workload, { ...run, ...(only && { only }) }, output)
   const [result] = await runSubjects([subject], { signal: run.signal, onProgress: line => output.progress(line, true) })
   return { ...(await summarize(subject, result!, run, output)), hasMissedFaults: subject.pinned?.isMoved === true }

@@ -40,7 +40,7 @@ export function maskedCall(call: Call, masks: Masks, ofLogins = new Masks([])): 
     const scheme = schemeOf(value)
     return scheme + hideUnknown(value.slice(scheme.length))
   })
-  // Each part is masked by itself, because a sink is named without the query and an injection point without the host.
+  // The query is masked by itself, because a sink is named without it.
   const [, scheme = '', host = '', path = '', query = ''] = /^(\w+:\/\/)?(?:[^/?]*@)?([^/?]*)([^?]*)(.*)$/s.exec(
     call.url,
   )!
@@ -48,7 +48,7 @@ export function maskedCall(call: Call, masks: Masks, ofLogins = new Masks([])): 
     declaredCredentialsIn(name, value).length > 0 ? `${name}=${fingerprint(value)}` : all,
   )
   originals.set(headers, call)
-  const address = [masks.hide(host), masks.hide(path, undefined, host)].map(part => ofLogins.hideAlike(part)).join('')
+  const address = ofLogins.hideAlike(masks.hideAddress(host, path))
   return { ...withBody(call, hide), url: scheme + address + parameters, headers }
 }
 
