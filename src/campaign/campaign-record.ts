@@ -256,8 +256,8 @@ export class CampaignRecord {
   private keep(trial: TrialRecord): void {
     this.state?.add(trial, this.campaign)
     this.pass(trial)
-    // A sweep of real processes has a negative index, and shows its own progress.
-    if (trial.index < 0) return
+    // A sweep or a replay shows its own progress.
+    if (trial.kind !== undefined) return
     if (this.length !== undefined) this.progress.planned = plannedTrials(this.request, this.length)
     this.progress.onTrialEnd(trial.index)
     if (trial.failure === undefined) this.printProgress()

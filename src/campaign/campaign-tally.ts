@@ -48,7 +48,7 @@ export class CampaignTally {
   private readonly unknownTrials: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
   /** The trial of each failure and cluster bug. */
-  private readonly trials = new Map<FoundFailure, Pick<TrialRecord, 'index' | 'command'>>()
+  private readonly trials = new Map<FoundFailure, Pick<TrialRecord, 'command'> & { readonly position: number }>()
   /** The failures that are duplicates. They are listed last. */
   private readonly duplicates = new Set<FoundFailure>()
   private readonly notRun = new Set<string>()
@@ -70,7 +70,7 @@ export class CampaignTally {
     addToTotals(this.totalsOf(workload), trial)
     const found = failure ?? trial.clusterBug
     for (const one of found === undefined ? [] : [found, ...(trial.furtherFailures ?? [])])
-      this.trials.set(one, { index: trial.pass === undefined ? trial.index : 0, ...replayed })
+      this.trials.set(one, { position: trial.kind === undefined ? trial.index : -1, ...replayed })
     if (failure !== undefined) this.found.push(failure, ...(trial.furtherFailures ?? []))
     if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
     for (const known of trial.known) this.known.push({ seed, workload, ...known, ...replayed })
@@ -119,10 +119,10 @@ export class CampaignTally {
     return totals
   }
 
-  /** Puts the failures into the order of their trials, in which one thread finds them. Sweeps stay first. */
+  /** Puts the failures into the order of their trials, in which one thread finds them. Replays and sweeps stay first. */
   sortFailures(): void {
     for (const list of [this.found, this.clusterBugs])
-      list.sort((a, b) => this.trials.get(a)!.index - this.trials.get(b)!.index)
+      list.sort((a, b) => this.trials.get(a)!.position - this.trials.get(b)!.position)
   }
 
   private totalsOf(workload: string): CampaignTotals {

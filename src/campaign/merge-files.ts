@@ -26,7 +26,9 @@ import { count } from '../base/text/words.ts'
 interface Shard {
   readonly campaign: CampaignName
   /** Indices of the trials that its files contain. */
-  readonly finished: Set<number>
+  readonly finished: Set<string>
+  /** Earlier failures that have recurred are trials beyond the plan. */
+  readonly replayed: Set<string>
   /** The workloads of these trials. */
   readonly workloads: Set<string>
   /** The sweeps among these trials, by workload. */
@@ -80,7 +82,6 @@ export class MergedFiles {
       const { campaign, finished, end } = shard
       const planned = plannedOf(campaign, this.lengthOf(campaign))
       // A campaign that ended early by itself, such as at its time limit, lacks no trials.
-      // Earlier failures that have recurred are trials beyond the plan.
       if (finished.size >= (planned ?? Infinity) || (end !== undefined && end.ended !== 'interrupted')) return []
       const count = `${finished.size}${planned === null ? '' : ` of ${planned}`} trials`
       return [
@@ -117,17 +118,26 @@ export class MergedFiles {
   private shardOf(campaign: CampaignName): Shard {
     const name = nameOf(campaign)
     let shard = this.shards.get(name)
-    shard ??= { campaign, finished: new Set(), workloads: new Set(), sweeps: new Map(), end: undefined }
+    shard ??= {
+      campaign,
+      finished: new Set(),
+      replayed: new Set(),
+      workloads: new Set(),
+      sweeps: new Map(),
+      end: undefined,
+    }
     this.shards.set(name, shard)
     return shard
   }
 
   private isNew({ trial, campaign }: ParsedTrialRecord): boolean {
-    const { finished, workloads, sweeps } = this.shardOf(campaign)
-    const isKnown = finished.has(trial.index)
+    const { finished, replayed, workloads, sweeps } = this.shardOf(campaign)
+    const seen = trial.kind === 'replayed' ? replayed : finished
+    const name = `${trial.kind ?? 'trial'} ${trial.index}`
+    const isKnown = seen.has(name)
     if (isKnown) this.repeated++
-    else if (trial.pass) sweeps.set(trial.workload, trial.pass)
-    finished.add(trial.index)
+    else if (trial.kind === 'sweep' && trial.pass) sweeps.set(trial.workload, trial.pass)
+    seen.add(name)
     workloads.add(trial.workload)
     return !isKnown
   }

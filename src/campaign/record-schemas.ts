@@ -1,5 +1,6 @@
 /** The lines of `--reporter jsonl` and of campaign files. */
 import * as z from 'zod/mini'
+import { VALUE_EXEMPTIONS } from '../../checkers/exemptions.ts'
 import { count, nullOr, text, wholeNumber } from '../base/schema.ts'
 import { foundSchema, recordSchema } from './fleet/result-schemas.ts'
 import { SEARCHES } from './subjects/simulation/search/blocks.ts'
@@ -71,16 +72,21 @@ const sweepSchema = z.object({
   untried: z.optional(names),
   programsWithoutFaults: z.optional(names),
   requiredOfShards: z.optional(names),
-  network: z.optional(z.object({ kind: text, refused: objects, unusedDatabases: names })),
+  network: z.object({ kind: text, refused: objects, unusedDatabases: names }),
 })
 
-const coverageSchema = z.object({ sink: z.string(), compared: names, uncompared: objects })
+const uncomparedReason = z.enum(Object.keys(VALUE_EXEMPTIONS))
+const coverageSchema = z.object({
+  sink: z.string(),
+  reason: z.optional(uncomparedReason),
+  compared: names,
+  uncompared: z.array(z.object({ reason: uncomparedReason })),
+})
 const UNDER_CONDITIONS = { conditions: z.object({}) }
 
-/** Unlike a record from Redis, it may be of real processes, or name conditions and reasons of another version. */
+/** Unlike a record from Redis, it may be of real processes, or name conditions and reason codes of another version. */
 export const trialLineSchema = z.extend(recordSchema, {
-  // Sweeps of real processes and earlier failures have negative indices.
-  index: wholeNumber,
+  kind: z.optional(z.enum(['sweep', 'replayed'])),
   campaign: campaignNameSchema,
   origin: z.optional(z.object({ seed: z.string(), workload: z.string(), options: z.object({}) })),
   experiment: z.optional(z.object({ faults: objects, isInjected: z.boolean(), points: names, sweep: names })),

@@ -142,8 +142,9 @@ async function processSubjects(
   const own = { jobs, seed, signal, metadata, conditions, variant, sharesTime, onFailure, onFailedBaseline }
   const confirmMs = ((request.timeMs || Infinity) / 2 - replayMs) / workloads.length
   const run = { ...request, ...commands, ...own, confirmMs, unreplayed }
-  // In released JSON, a sweep is a trial with a negative index.
-  return workloads.map((one, at) => processSubject(one, run, output, sweep => record.add({ ...sweep, index: -1 - at })))
+  return workloads.map((one, index) =>
+    processSubject(one, run, output, sweep => record.add({ ...sweep, kind: 'sweep', index })),
+  )
 }
 
 function simulatedSubject(

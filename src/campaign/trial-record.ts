@@ -11,6 +11,7 @@ import { migratedLine } from '../stored/migrations/trial-line.ts'
 import { isFields } from '../base/kinds.ts'
 import { checkStored } from '../stored/check-stored.ts'
 import { type CampaignName, type EndRecord, endSchema, trialLineSchema } from './record-schemas.ts'
+import { storedIndex } from '../stored/stored-index.ts'
 import { storedKnown } from '../stored/stored-known.ts'
 
 export type { CampaignName, EndRecord }
@@ -45,8 +46,9 @@ export interface ParsedTrialRecord {
 }
 
 /** The JSON value of a line. Its `failure` omits the fields that the trial itself has. */
-export function valueOf({ failure, ...record }: TrialRecord, campaign: CampaignName): object {
-  const trial = { ...record, known: record.known.map(storedKnown) }
+export function valueOf({ failure, kind, ...record }: TrialRecord, campaign: CampaignName): object {
+  const index = storedIndex(kind, record.index, campaign.sweeps?.length)
+  const trial = { ...record, index, known: record.known.map(storedKnown) }
   if (failure === undefined) return { ...trial, campaign }
   const { workload: _workload, seed: _seed, ...rest } = failure
   return { ...trial, failure: rest, campaign }

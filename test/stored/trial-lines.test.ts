@@ -6,7 +6,8 @@ import { TrialError } from '../../src/base/trial-error.ts'
 import { storedCampaign } from '../../src/campaign/campaign-state.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import { MergedFiles } from '../../src/campaign/merge-files.ts'
-import { readRecord } from '../../src/campaign/trial-record.ts'
+import { readRecord, valueOf } from '../../src/campaign/trial-record.ts'
+import { uncomparedParts } from '../../src/trial/users/sink-coverage.ts'
 import { warningTexts } from '../../src/trial/users/notes.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { damagedCopies } from './damage.ts'
@@ -40,9 +41,43 @@ it('trials that name no campaign are counted once each, and none is missing', ()
   expect(merge(join(folderWith('a.jsonl', lines), 'a.jsonl'))).toMatchObject({ totals: { trials: 2 }, problems: [] })
 })
 
-it('the sweep of real processes is read, although its index is negative', () => {
-  const pass = { moments: ['before Produce'], planned: 0, tried: [], isComplete: true }
-  expect(readRecord({ ...BARE, index: -1, pass }, 'line 1').trial).toMatchObject({ index: -1, pass })
+const PASS = { moments: ['before Produce'], planned: 0, tried: [], isComplete: true }
+const ONE_OF_TWO = { baseSeed: 'a', settings: 's', trials: 2, shard: null, build: 'b' }
+
+it.each([
+  [1, ['a'], PASS, undefined, 1],
+  [-2, ['a', 'b'], PASS, 'sweep', 1],
+  [-2, undefined, PASS, 'sweep', 1],
+  [-3, ['a'], PASS, 'replayed', 1],
+  [-2, undefined, undefined, 'replayed', 1],
+])(
+  'the index %i of a campaign with the sweeps %j is read by its kind, and written again (%#)',
+  (stored, sweeps, pass, kind, index) => {
+    const { trial, campaign } = readRecord(
+      { ...BARE, index: stored, pass, campaign: { ...ONE_OF_TWO, sweeps } },
+      'line 1',
+    )
+    expect([trial.kind, trial.index]).toEqual([kind, index])
+    expect(valueOf(trial, campaign)).toHaveProperty('index', stored)
+    expect(valueOf(trial, campaign)).not.toHaveProperty('kind')
+  },
+)
+
+it('an earlier failure does not count for a trial that a killed campaign lacks', () => {
+  const lines = [-2, 0].map(index => `${JSON.stringify({ ...BARE, index, campaign: ONE_OF_TWO })}\n`)
+  const path = join(emptyFolder(), 'a.jsonl')
+  writeFileSync(path, lines.join(''))
+  expect(merge(path).problems).toEqual([expect.stringContaining('its file has 1 of 2 trials')])
+})
+
+it('a sweep of a version without isolation had an open network', () => {
+  expect(readRecord({ ...BARE, index: -1, pass: PASS }, 'line 1').trial.pass?.network?.kind).toBe('open')
+})
+
+it('a sink that version 0.7.0 left out for a reason of its own is listed as not compared', () => {
+  const state = [{ sink: 'POST auth/token', role: 'result', reason: 'per-process', compared: [], uncompared: [] }]
+  const { trial } = readRecord({ ...BARE, sideEffects: { records: 1, places: [], state } }, 'line 1')
+  expect(uncomparedParts(trial.sideEffects!.state!)).toEqual(['values of POST auth/token (not compared)'])
 })
 
 it('warnings of kinds that no longer exist stay warnings', () => {

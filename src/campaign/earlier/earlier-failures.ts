@@ -118,9 +118,8 @@ export class EarlierFailures implements TrialListener {
       one.reasonCode = reasonCode
       one.hasMissedFaults = verdict === 'valid' && hasMissedFaults === true
       if (output.verbose === true && reason !== undefined) output.note(`${this.nameOf(one)}: ${reason}`)
-      // Sweeps have the first negative indices.
       if (typeof result !== 'string' && failure)
-        failed.push({ ...without(result, ['hasMissedFaults']), index: -1 - request.workloads.length - at })
+        failed.push({ ...without(result, ['hasMissedFaults']), kind: 'replayed', index: at })
     }
     const parts = STATUSES.flatMap(status => {
       const names = failures.filter(one => one.status === status).map(one => this.nameOf(one))

@@ -43,6 +43,11 @@ export interface TrialExperiment {
 }
 
 export interface TrialSummary extends CampaignJob {
+  /**
+   * `sweep`: the whole sweep of a service's real processes. `replayed`: an earlier failure that has recurred. Each kind
+   * has indices of its own. Absent: a simulated trial of the campaign's plan.
+   */
+  readonly kind?: 'sweep' | 'replayed'
   readonly verdict: Verdict
   readonly virtualUs: number
   readonly wallMs: number

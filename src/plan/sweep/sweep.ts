@@ -49,7 +49,7 @@ export interface Sweep {
   readonly otherTrials?: Readonly<Record<'bounds' | 'variants' | 'random' | 'withProbes', number>>
   /** A stall that does not count as a failure, because there is no evidence for it or it did not recur. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
-  /** Absent in the results of earlier releases. */
+  /** Only of real processes. */
   readonly network?: NetworkReport
 }
 

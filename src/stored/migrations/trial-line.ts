@@ -1,6 +1,7 @@
 /** Lines of `--reporter jsonl` and of campaign files, in which the first versions wrote fewer fields. */
 import { type Fields, isFields } from '../../base/kinds.ts'
 import { count } from '../../base/text/words.ts'
+import { kindAndIndex } from '../stored-index.ts'
 import { withMigratedOrigin } from './seed-origin.ts'
 
 const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anomalies: {}, known: [], owed: [] }
@@ -9,15 +10,35 @@ const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anoma
 export function migratedLine(line: unknown, replayCommand: (token: string) => string): unknown {
   if (!isFields(line)) return line
   const trial: Fields = { ...EMPTY, ...withMigratedOrigin(line) }
-  const { campaign = campaignOfOne(trial), failure, clusterBug, notes, known } = trial
+  const { campaign = campaignOfOne(trial), index, failure, clusterBug, notes, known, pass, sideEffects } = trial
   return {
     ...trial,
     campaign,
+    ...(typeof index === 'number' && index < 0 && kindAndIndex(index, sweepsIn(campaign, pass))),
+    // The first versions could not isolate real processes.
+    ...(isFields(pass) && { pass: { network: { kind: 'open', refused: [], unusedDatabases: [] }, ...pass } }),
+    ...(isFields(sideEffects) &&
+      Array.isArray(sideEffects['state']) && {
+        sideEffects: { ...sideEffects, state: sideEffects['state'].map(migratedCoverage) },
+      }),
     ...(isFields(failure) && { failure: wholeFailure(failure, trial, replayCommand) }),
     ...(isFields(clusterBug) && { clusterBug: wholeFailure(clusterBug, trial, replayCommand) }),
     ...(Array.isArray(known) && { known: known.map(migratedKnown) }),
     ...(Array.isArray(notes) && { notes: notes.map(migratedNote) }),
   }
+}
+
+/** Versions that did not name the sweeps of a campaign replayed no earlier failures. */
+function sweepsIn(campaign: unknown, pass: unknown): number {
+  const named = isFields(campaign) ? campaign['sweeps'] : undefined
+  return Array.isArray(named) ? named.length : pass === undefined ? 0 : Infinity
+}
+
+/** Only version 0.7.0 left out the calls that each process makes once. They stay listed as not compared. */
+function migratedCoverage(coverage: unknown): unknown {
+  if (!isFields(coverage)) return coverage
+  const { reason, ...others } = coverage
+  return reason === 'per-process' ? others : coverage
 }
 
 /** A trial that names no campaign stands for itself, so no other trial can be missing. */

@@ -24,13 +24,12 @@ const REMEDIES: Readonly<Record<UncomparedReason, string>> = {
   undeclared: 'add it to `writes` or `redis.results`',
 }
 
-/** Stored results of earlier releases may have a reason that no longer exists. */
-const labelOf = (reason: UncomparedReason): string => VALUE_EXEMPTIONS[reason]?.label ?? reason
+const labelOf = (reason: UncomparedReason): string => VALUE_EXEMPTIONS[reason].label
 
 function whyUncompared({ method, reason }: Pick<SinkCoverage, 'method' | 'reason'>): string {
   const how = method && COMPARISON_METHODS[method]
   if (reason === undefined) return how ?? 'not compared'
-  return [how ?? labelOf(reason), REMEDIES[reason]].filter(Boolean).join(': ')
+  return `${how ?? labelOf(reason)}: ${REMEDIES[reason]}`
 }
 
 function sortedGroups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {

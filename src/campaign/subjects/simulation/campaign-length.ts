@@ -21,7 +21,8 @@ export class CampaignLength {
     this.workloads = workloads
   }
 
-  learn({ index, scheduleLength }: Pick<TrialSummary, 'index' | 'scheduleLength'>): void {
+  learn({ kind, index, scheduleLength }: Pick<TrialSummary, 'kind' | 'index' | 'scheduleLength'>): void {
+    if (kind !== undefined) return
     const { workloads, lengths } = this
     if (scheduleLength !== undefined) lengths.set(index % workloads, scheduleLength)
     // A service whose baseline throws or hangs never gets a schedule, and its campaign must still end.

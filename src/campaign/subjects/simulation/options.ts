@@ -127,7 +127,7 @@ export interface SimulatedOptions extends WorkerOptions {
 
 export interface EarlierTrial extends Pick<
   TrialSummary,
-  'index' | 'verdict' | 'events' | 'known' | 'reached' | 'countsFrom'
+  'kind' | 'index' | 'verdict' | 'events' | 'known' | 'reached' | 'countsFrom'
 > {
   readonly isFailed: boolean
   readonly clusterBug?: object

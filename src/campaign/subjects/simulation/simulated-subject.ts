@@ -60,7 +60,7 @@ export class SimulatedSubject implements Subject<number> {
     this.workloads = workloads
     this.learning =
       search === 'learning' ? new LearningSearch({ baseSeed, workloads, corpus }, folded?.best) : undefined
-    this.finished = new Map(earlier.map(trial => [trial.index, trial]))
+    this.finished = new Map(earlier.flatMap(trial => (trial.kind === undefined ? [[trial.index, trial]] : [])))
     this.countsUnknown =
       options.onHopeless !== undefined && !folded?.count && earlier.every(({ verdict }) => verdict === 'unknown')
   }
@@ -115,7 +115,7 @@ export class SimulatedSubject implements Subject<number> {
     const { trials, search, folded } = this.options
     const block = blockOf(search)
     this.scheduler = scheduler
-    for (const { isFailed, reason, countsFrom } of this.finished.values()) {
+    for (const { isFailed, reason, countsFrom } of this.options.earlier ?? []) {
       if (isFailed) scheduler.fail({ countsFrom: this.trialsBefore(countsFrom) })
       if (reason !== undefined) scheduler.remember(reason)
     }
