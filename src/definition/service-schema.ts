@@ -59,7 +59,8 @@ function isLocale(tag: string): boolean {
   }
 }
 
-const ENV = "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }"
+const ENV =
+  "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }; set any that it takes from process.env"
 const PROTOCOLS = ['kafka', 'postgres', 'mysql', 'mongodb', 'redis', 'http'] as const
 const isPort = (key: string): boolean => Number.isInteger(Number(key)) && Number(key) >= 1 && Number(key) <= 65_535
 const READY = "a text or a pattern that a line of its output has, such as 'Started'"

@@ -11,7 +11,7 @@ import { callingTest } from './calling-test.ts'
 import { withRealTimers } from './real-timers.ts'
 import { type ReplayInTest, replayNamed } from './replay-in-test.ts'
 import type { ReplayOptions } from './replay-options.ts'
-import { TestOutput } from './test-output.ts'
+import { TestOutput, throwWithHint } from './test-output.ts'
 import { withinTest } from './vitest-tests.ts'
 
 /**
@@ -53,7 +53,7 @@ export function replayTokenIn(realm: object, tokenOrFile: string, options: Repla
       const asked = own.length > 0 && expect === 'valid' && (await replayIfAsked({ ...replaying, workloads: own }))
       return asked || replayNamed(name, replaying)
     }),
-  )
+  ).catch(throwWithHint)
 }
 
 /** @throws TrialError('usage') if the text names several runs */

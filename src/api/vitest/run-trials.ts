@@ -16,7 +16,7 @@ import { withRealTimers } from './real-timers.ts'
 import { type ReplayInTest, replayNamed } from './replay-in-test.ts'
 import { workloadsOf } from './replay-token.ts'
 import { scenariosAt } from './sweep-at.ts'
-import { TestOutput } from './test-output.ts'
+import { TestOutput, throwWithHint } from './test-output.ts'
 import { testRequestOf } from './test-request.ts'
 import { threadsOf, whyInTestThread } from './test-threads.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
@@ -48,7 +48,7 @@ export function runTrials(options: RunTrialsOptions): Promise<CampaignTotals> {
 /** @param realm the global object of the test */
 export function runTrialsIn(realm: object, options: RunTrialsOptions): Promise<CampaignTotals> {
   const test = callingTest(realm)
-  return withinTest(scope => withRealTimers(() => runUntilFailure(options, test, scope)))
+  return withinTest(scope => withRealTimers(() => runUntilFailure(options, test, scope))).catch(throwWithHint)
 }
 
 async function runUntilFailure(

@@ -64,3 +64,10 @@ export class TestOutput implements CampaignOutput {
     }
   }
 }
+
+/** Test runners print only the message of an error, so it must have the hint. */
+export function throwWithHint(error: unknown): never {
+  if (error instanceof TrialError && error.hint !== undefined && !error.message.includes(error.hint))
+    throw new TrialError(error.code, `${error.message} (${error.hint})`, error.hint)
+  throw error
+}

@@ -8,6 +8,8 @@ import { examine } from '../../init/doctor/examine.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { maskedSentences } from '../../base/secrets/secrets.ts'
+import { isIsolated } from '../../service/definition/isolation.ts'
+import { requireConsent } from '../../service/hosting/process/network/consent.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { followOutput, printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
 import { onInterrupt } from '../interrupt.ts'
@@ -51,7 +53,10 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
   const metadata = metadataSetting(flags.metadata, config)
   let code: ExitCode = ExitCode.Valid
   for (const workload of services.filter(({ name }) => chosen.length === 0 || chosen.includes(name))) {
-    const { name } = workload
+    const { name, serviceDefinition: definition } = workload
+    // The service is not at fault, so this is no diagnosis.
+    if (workload.kind === 'command' && workload.setup === undefined && isIsolated(definition, switches))
+      await requireConsent(`service '${name}'`, switches)
     const { onOutput, note, stop } = followOutput(name, output)
     const warn = (sentence: string): void => output.warn(`warning: ${name}: ${maskedSentences(sentence)}`)
     // Only real processes need to be stopped in order after an interrupt.

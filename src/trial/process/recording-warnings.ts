@@ -30,9 +30,9 @@ export function secretsInData(plan: Plan, service: Pick<CommandService, 'definit
     ...eventsOf(plan).flatMap(({ credentials = [] }) => credentials),
   ].filter(([, credential]) => data.includes(credential))
   if (sent.length === 0) return []
-  const names = [...new Set(sent.map(([name]) => name))].join(', ')
+  const names = [...new Set(new Map(sent.map(([name, value]) => [value, name])).values())].join(', ')
   return [
     `the service has sent the secret of ${names} to Kafka or a database, ` +
-      'so the recording in the run folder holds it. Share only the report, or put a dummy into `env` or the sample',
+      'so the recording in the run folder holds it. Share only the token and the report, or put a dummy into `env` or the sample',
   ]
 }

@@ -1,5 +1,7 @@
 /** The options of `runTrials`: the names of the command line, bad values, the seed, and the signal. */
 import { afterEach, expect, it, vi } from 'vitest'
+import { replayToken } from '../../../src/api/vitest/replay-token.ts'
+import type { TrialError } from '../../../src/base/trial-error.ts'
 import { generateOptionsOf } from '../../../src/campaign/request/generate-settings.ts'
 import { defineService, defineWorkload } from '../../../src/index.ts'
 import { runTrials, type RunTrialsOptions } from '../../../src/api/vitest/index.ts'
@@ -82,6 +84,11 @@ it.each([
     message: expect.stringContaining(`no option \`${name}\``),
     hint: `did you mean \`${near}\`?`,
   })
+})
+
+it('the message of a refusal has its hint, since test runners print no more', async () => {
+  const refusal = await replayToken('no/such.trial.json', { expect: 'valid' }).catch((error: TrialError) => error)
+  expect(refusal).toMatchObject({ message: expect.stringContaining(`(${(refusal as TrialError).hint})`) })
 })
 
 it.each<[object, string[]]>([

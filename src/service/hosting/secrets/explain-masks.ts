@@ -1,13 +1,14 @@
 /** Says where the masks in the text of a failure come from, and how to see a value that is no secret. */
 import { groupBy } from '../../../base/group-by.ts'
 import { isEnvFile, isSecretName } from '../../../base/secrets/env-file.ts'
+import { isRandom } from '../../../base/secrets/secret-forms.ts'
 import { type KnownSecret, originOf, secretsByLabel } from '../../../base/secrets/secrets.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { holdsCredential, sourceFrom, withReferences } from './secret-references.ts'
 
 /** The masks in a recording add which part of the value they hide, its spelling, and the ids in it. */
 const MASKS = /\[(([^[\]"]+?)(?:\.(?:host|path|part))?(?:[~:][^[\]"]*)?)\]/g
-const MAX_MASKS = 3
+const MAX_MASKS = 8
 
 const PLACES: Readonly<Record<string, string>> = {
   environment: 'the environment',
@@ -50,7 +51,8 @@ function sourcesOfMasks(text: string, workload: string): string | undefined {
     return `${listed}${masks.length > MAX_MASKS ? ` and ${masks.length - MAX_MASKS} more` : ''} from ${place}`
   })
   // The example must be safe to copy, so it names no password, and no file that has one.
-  const example = [...shown.values()].find(({ name, source }) => source !== 'traffic' && !isSecretName(name))
+  const examples = [...shown.values()].filter(({ name, source }) => source !== 'traffic' && !isSecretName(name))
+  const example = examples.find(({ value }) => !isRandom(value)) ?? examples[0]
   if (example === undefined)
     return `Masked: ${sources.join('; ')}. List what is no secret in \`harmless\` of the definition.`
   const isData =

@@ -193,7 +193,7 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
     ['run', 64],
     ['run --feed orders -- ./start', 64],
     [`replay ${TOKEN}`, 64],
-    ['doctor', 2],
+    ['doctor', 64],
     ['init --config new.config.ts -- ./start', 64],
     ['client --producer ./start', 64],
   ])('are safe without namespaces, because `trial %s` starts nothing unasked', async (line, expected) => {

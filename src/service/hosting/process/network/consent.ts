@@ -21,9 +21,9 @@ export async function requireConsent(what: string, switches: Switches): Promise<
   if (switches.allowUnisolated === true || switches.allowRealServers === true) return support
   throw new TrialError(
     'config',
-    `${what} was not started, because without isolation it could ${DANGER}, and ${support.reason}`,
+    `${what} was not started, because without isolation it could ${DANGER}. It has none, since ${support.reason}`,
     `to enable isolation, ${support.remedy}; to accept the risk on this machine, ` +
-      'run `export TRIAL_ALLOW_UNISOLATED=1`, or add --allow-unisolated',
+      'run `export TRIAL_ALLOW_UNISOLATED=1`, or add --allow-unisolated before any --',
   )
 }
 
@@ -35,7 +35,7 @@ export const setupRefusal = (name: string, { reason, remedy }: MissingNamespaces
   new TrialError(
     'config',
     `the setup of service '${name}' was not started, because without isolation it could change your own databases ` +
-      `and your files outside the project, and ${reason}`,
+      `and your files outside the project. It has none, since ${reason}`,
     `to enable isolation, ${remedy}; if the commands may change those files and any database that they name, ` +
       'run `export TRIAL_ALLOW_REAL_SERVERS=1`, or add --allow-real-servers',
   )
