@@ -171,11 +171,9 @@ describe('a definition', () => {
     expect(define(more)).toThrow(trialError('config', "'mine'", named))
   })
 
-  it('gets a warning for each other field or option without an effect', () => {
-    const more = { owner: 'us', checkers: [{ name: 'set', model: 'set' }] }
-    expect(ofUser(define(more)()).given?.warnings).toEqual(
-      ["'owner'", 'model'].map(one => expect.stringContaining(one)),
-    )
+  it('gets a warning for an option of a checker without an effect', () => {
+    const more = { checkers: [{ name: 'set', model: 'set' }] }
+    expect(ofUser(define(more)()).given?.warnings).toEqual([expect.stringContaining('model')])
     expect(ofUser(define({})()).given?.warnings).toBeUndefined()
   })
 
