@@ -12,7 +12,7 @@ export default {
     'docs/site/.vitepress/config.ts',
     'scripts/*.{ts,mjs}',
     'scripts/browser/{check-matrix.ts,long-plan.mjs}',
-    'scripts/mutate/{trial-worker,switches}.ts',
+    'scripts/mutate/{trial-worker,switches,verdict-switches}.ts',
     'test/released/**/trial.config.ts',
     'test/e2e/state/trial.config.ts',
     'bench/detect/services/*/trial.config.ts',
