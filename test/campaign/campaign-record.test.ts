@@ -4,7 +4,7 @@ import { ExitCode } from '../../src/base/exit-code.ts'
 import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
 import { warningLines } from '../../src/campaign/campaign-warnings.ts'
 import { lostTrial } from '../../src/campaign/subjects/simulation/executors/thread-executor.ts'
-import type { ServiceFacts } from '../../src/config/conditions.ts'
+import type { Workload } from '../../workloads/contract.ts'
 import { TestOutput } from '../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../src/api/vitest/test-request.ts'
 
@@ -57,7 +57,8 @@ it.each<[{ checkers?: string[]; variant?: string; ofTrial?: string }, string[]]>
 ])("names a service's own check only if it runs: %j", async ({ checkers, variant, ofTrial }, expected) => {
   const output = new TestOutput()
   const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, report: false }, output)
-  const workloads = [{ ...request.workloads[0]!, name: 'orders', facts: { hasCheck: true } as ServiceFacts }]
+  const service = { kind: 'service', name: 'orders', facts: { hasCheck: true } }
+  const workloads = [{ ...request.workloads[0]!, ...service } as Workload]
   const generate = { ...request.generate, ...(variant && { variant }) }
   const record = new CampaignRecord({ ...request, workloads, checkers, generate }, [], output, false)
   const runs = [{ conditions: {}, isValid: true, ...(ofTrial && { variant: ofTrial }) }]
