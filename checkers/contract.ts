@@ -331,6 +331,8 @@ export interface CheckContext {
   readonly faultFreeUntil?: number
   /** Absent: nothing expires. */
   readonly expiry?: Expiry
+  /** For `bank`: the total with which the workload opens its accounts. */
+  readonly total?: number | undefined
   /** Kafka: clients sent equal values to a partition, which offsets tell apart. */
   readonly hasEqualValues?: boolean
   /** The consistency model that transactions must meet, for isolation checkers; `strict-serializable` when absent. */

@@ -199,6 +199,7 @@ export const bank: BuiltInWorkload = {
   },
   checkers: ['kafka-log', 'transactional-ids', 'bank', 'expiry'],
   requires: ['no-loss', 'read-stays', 'no-duplicate'],
+  total: ACCOUNTS.length * OPENING_BALANCE,
   // A total is made of all accounts.
   subjectsOf: ({ checker }, topics) => (checker === 'bank' ? { partitions: partitionsOf(TOPIC, topics) } : {}),
 }

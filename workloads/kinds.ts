@@ -52,6 +52,8 @@ export interface BuiltInWorkload extends CommonMembers, InModes {
   readonly property?: string
   /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */
   readonly requires?: readonly GuaranteeId[]
+  /** For the checker `bank`: the opening total. A shrunk plan may have no read before its first transfer. */
+  readonly total?: number
   /** The partitions and groups behind a finding about the workload's data, where the finding does not name them. */
   subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
 }

@@ -19,8 +19,8 @@ export const COLLECTION_ANOMALIES = defineAnomalies([
     title: 'Element of a set lost',
     checker: 'set-full',
     definition:
-      'An element was known to be in a set, because its addition was acknowledged or a read returned it, but the ' +
-      'last read that began later lacks it.',
+      'An element was known to be in a set, because its addition was acknowledged or a read returned it, but a ' +
+      'final read that began later lacks it.',
     forbiddenBy: [],
     promise: 'Durability: an acknowledged element stays in the set.',
     link: JEPSEN,

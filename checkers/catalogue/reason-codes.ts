@@ -241,7 +241,7 @@ export const REASON_CODES = {
     'Record the producers, the writes that set up registers, and [the `in-log` ' +
       'operations](../reference/history-formats.md) of a share group.',
     'If dequeues or drains ended with `info`, record again with longer timeouts.',
-    'If the file is cut off, check the whole file, or remove its unfinished end.',
+    'If the file is cut off, check the whole file, or remove its unfinished operations.',
   ],
   'malformed-history': [
     'The checker cannot interpret some operations.',

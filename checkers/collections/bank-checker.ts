@@ -3,10 +3,11 @@
  * test of snapshot isolation). A `read` completes with a map of balances; `transfer` moves `amount` from `from` to
  * `to`.
  *
- * The options give the total and the accounts. By default the checker takes the total that reads show most often, and
- * likewise the most frequent set of accounts. Without a successful read the verdict is unknown. A balance below zero is
- * wrong unless `negativeBalances` is set. Like Jepsen's checker, this checker checks only reads, not the effect of each
- * transfer on its two accounts: use a transactional checker for that.
+ * The total comes from the options or the workload, or else from a read that ended before the first transfer began.
+ * Later reads cannot give it, because money may be lost before all of them. They must still agree with each other, but
+ * the verdict is then unknown, as it is without a successful read. The accounts default to those that reads show most
+ * often. A balance below zero is wrong unless `negativeBalances` is set. Like Jepsen's checker, this checker checks only
+ * reads, not the effect of each transfer on its two accounts: use a transactional checker for that.
  */
 import type { Json, Operation } from '../../src/history/operation.ts'
 import { type Amount, amountJson, amountOf } from '../amount.ts'
@@ -43,23 +44,36 @@ export function bankChecker(options: BankOptions = {}): Checker {
     concerns: ({ f }) => f === 'read' || f === 'transfer',
     ...oneByOne((context): HistoryCheck => {
       const reads = new BankReads()
+      let hasTransfer = false
+      let openingTotal: Amount | undefined
       return {
         add(operation) {
           const { process, f, type } = operation
           if (process === 'nemesis') return
           if (f !== 'read' && f !== 'transfer') throw unknownFunction(operation, 'bank', ['read', 'transfer'])
           if (f === 'read' && type === 'ok') reads.add(operation)
+          hasTransfer ||= f === 'transfer'
+          if (!hasTransfer) openingTotal = reads.firstTotal
         },
-        finish: () => checkReads(reads, options, context),
+        finish: () => checkReads(reads, options.total ?? context.total ?? openingTotal, options, context),
       }
     }),
   }
 }
 
-function checkReads(reads: BankReads, options: BankOptions, { guarantees }: CheckContext): CheckResult {
+const NO_TOTAL =
+  'The accounts were not read before the first transfer, so money may have been lost before all reads. Give the ' +
+  'opening total with --total.'
+
+function checkReads(
+  reads: BankReads,
+  knownTotal: Amount | undefined,
+  options: BankOptions,
+  { guarantees }: CheckContext,
+): CheckResult {
   const found = new FindingCollector('bank', guarantees)
   if (reads.count === 0) return found.result(coded('incomplete-history', 'The accounts were never read.'))
-  const total = options.total ?? reads.usualTotal
+  const total = knownTotal ?? reads.firstTotal
   const accounts = new Set(options.accounts ?? reads.usualAccounts)
   const anomalous = reads.answers.flatMap(answer => {
     const anomaly = anomalyOf(answer, total, accounts, options.negativeBalances === true)
@@ -69,9 +83,11 @@ function checkReads(reads: BankReads, options: BankOptions, { guarantees }: Chec
   // first instances of an anomaly. The other reads are counted afterwards: `count` needs an earlier `add`.
   const kept = anomalous.flatMap(({ anomaly, answer }) => answer.first.map(read => ({ anomaly, answer, ...read })))
   for (const { anomaly, answer, operation } of kept.sort((a, b) => a.place - b.place))
-    found.add(anomaly, () => bodyOf(anomaly, operation, answer.total, total, accounts))
+    found.add(anomaly, () =>
+      bodyOf(anomaly, operation, answer.total, { total, isKnown: knownTotal !== undefined }, accounts),
+    )
   for (const { anomaly, answer } of anomalous) found.count(anomaly, answer.count - answer.first.length)
-  return found.result()
+  return found.result(coded('incomplete-history', knownTotal === undefined ? NO_TOTAL : undefined))
 }
 
 /** Checks in the same order as Jepsen, and reports only the first violation of each read. */
@@ -91,7 +107,7 @@ function bodyOf(
   anomaly: BankAnomaly,
   operation: Operation,
   sum: Amount | undefined,
-  total: Amount | undefined,
+  { total, isKnown }: { readonly total: Amount | undefined; readonly isKnown: boolean },
   accounts: ReadonlySet<string>,
 ): FindingBody<BankAnomaly> {
   const { index } = operation
@@ -120,12 +136,14 @@ function bodyOf(
     }
     case 'wrong-total':
       return {
-        title: `A read adds up to ${sum}, but the total is ${total}.`,
+        title: `A read adds up to ${sum}, but ${isKnown ? 'the total is' : 'the first read to'} ${total}.`,
         evidence: { read: index, sum: amountJson(sum!), total: amountJson(total!) },
         steps,
-        contradiction:
-          `Transfers never change the total of ${total}; however, this read adds up to ${sum}: it saw only one side ` +
-          'of a transfer, or one side was lost.',
+        contradiction: isKnown
+          ? `Transfers never change the total of ${total}; however, this read adds up to ${sum}: it saw only one ` +
+            'side of a transfer, or one side was lost.'
+          : 'Transfers never change the total; however, these reads differ: one of them saw only one side of a ' +
+            'transfer, or one side was lost.',
       }
     case 'negative-balance': {
       const overdrawn = namesOf(isNegative)

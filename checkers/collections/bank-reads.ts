@@ -1,7 +1,7 @@
 /**
  * The reads of a bank, counted by what they show: the accounts, the total, and whether an account is overdrawn. Of each
- * kind of answer only the first reads are kept, which are enough to explain an anomaly. The right total is known only
- * at the end, as it may be the total that most reads show.
+ * kind of answer only the first reads are kept, which are enough to explain an anomaly. The accounts are known only
+ * at the end, as they may be those that most reads show.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
@@ -26,10 +26,11 @@ export interface BankAnswer {
 
 export class BankReads {
   count = 0
+  /** The total of the first read in which every account has a balance. */
+  firstTotal: Amount | undefined = undefined
   private readonly byAnswer = new Map<string, BankAnswer>()
   /** By accounts: the number of answers that differ only in their total. */
   private readonly variants = new Map<string, number>()
-  private readonly totals = new Tally<Amount>()
   private readonly accounts = new Tally<string>()
   /** By the names of the accounts as a read lists them: the same names in sorted order. */
   private readonly sorted = new Map<string, string>()
@@ -38,11 +39,7 @@ export class BankReads {
     return [...this.byAnswer.values()]
   }
 
-  /** The total and the accounts that occur most often. */
-  get usualTotal(): Amount | undefined {
-    return this.totals.most
-  }
-
+  /** The accounts that occur most often. */
   get usualAccounts(): readonly string[] {
     return this.accounts.most!.split(SEPARATOR)
   }
@@ -63,7 +60,7 @@ export class BankReads {
     const names = Object.keys(balances)
     const accounts = this.sortedNames(names)
     this.accounts.add(accounts)
-    if (total !== undefined) this.totals.add(total)
+    this.firstTotal ??= total
     const answer = this.answerOf(names, accounts, total, isOverdrawn)
     answer.count++
     if (answer.isKept && answer.first.length < KEPT_INSTANCES) answer.first.push({ place: this.count, operation: read })

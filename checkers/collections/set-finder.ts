@@ -1,6 +1,8 @@
 /**
- * Checks that both set checkers run on each single read: elements that cannot have been added, and repeated elements.
+ * Checks that both set checkers run on single reads: elements that cannot have been added, repeated elements, and
+ * elements that a final read lacks.
  */
+import type { Process } from '../../src/history/operation.ts'
 import type { FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
 import type { SetRead } from './read-sets.ts'
@@ -27,6 +29,45 @@ export class SetFinder {
       else if (invoked.at(number) >= completed) this.addUnexpected(number, completed)
       seen[number] = round
     }
+  }
+
+  /**
+   * Reports each element that was known before a final read began, and that this read lacks.
+   * @param knownAt the event from which an element is known
+   * @param lost by element: 1 if it has been reported. This method adds to it.
+   */
+  findLost(knownAt: (number: number) => number, lost: Uint8Array): void {
+    const present = new Uint8Array(lost.length)
+    for (const [process, index] of this.set.finalReads) {
+      const read = this.set.reads.at(index)
+      present.fill(0)
+      for (const number of read.elements) present[number] = 1
+      for (let number = 0; number < lost.length; number++) {
+        if (present[number] === 1 || lost[number] === 1 || knownAt(number) >= read.invoked) continue
+        lost[number] = 1
+        this.addLost(number, knownAt(number), process, read.completed)
+      }
+    }
+  }
+
+  private addLost(number: number, since: number, process: Process, read: number): void {
+    const { values, events, acknowledged } = this.set
+    this.found.add('lost-element', () => {
+      const value = show(values.at(number))
+      const isAcknowledged = acknowledged.at(number) === since
+      return {
+        title: `Element ${value} is missing from the final read of process ${process}.`,
+        evidence: { element: values.at(number), read: events.indexOf(read) },
+        steps: [
+          events.step(
+            since,
+            isAcknowledged ? `The addition of ${value} is acknowledged.` : `A read contains ${value}.`,
+          ),
+          events.step(read, `The final read of process ${process} does not contain it.`),
+        ],
+        contradiction: `${value} was known to be in the set before this final read began; however, the read lacks it.`,
+      }
+    })
   }
 
   private addDuplicate(number: number, read: number): void {

@@ -8,6 +8,8 @@
  *   never-read  neither: no read shows whether the element is there
  *   stale       stable, but a read without the element began after the element was known; invalid with `linearizable`
  *
+ * Unlike in Jepsen, an element is also lost if the final read of any process lacks it, which `SetHistory` defines.
+ *
  * If no element is stable and no violation was found, the verdict is unknown. Unlike Jepsen's checker, this checker
  * finds elements that occur twice in one read (Jepsen's comparison is the wrong way round), reports elements that were
  * never added, and checks staleness by order, not by milliseconds.
@@ -72,6 +74,12 @@ function checkElements(set: SetHistory, context: CheckContext, linearizable: boo
   // Rounds count from 1, because 0 marks elements that no read contains yet.
   for (let read = 0; read < reads.length; read++) finder.findStrange(reads.at(read), read + 1)
   const { known, lastPresent, lastAbsent } = timesOf(set)
+  const isLostInTheEnd = (number: number): boolean =>
+    lastAbsent[number]! > lastPresent[number]! && known[number]! < lastAbsent[number]!
+  // The loop below reports those, with their whole story.
+  const lost = new Uint8Array(known.length).map((_, number) => Number(isLostInTheEnd(number)))
+  // An element that was read before its addition began has been reported as unexpected.
+  finder.findLost(number => (known[number]! < invoked.at(number) ? NEVER : known[number]!), lost)
   let stable = 0
   for (let number = 0; number < known.length; number++) {
     if (invoked.at(number) === NEVER) continue
@@ -79,14 +87,15 @@ function checkElements(set: SetHistory, context: CheckContext, linearizable: boo
     const present = lastPresent[number]!
     const absent = lastAbsent[number]!
     const isStable = present > absent
-    const isLost = absent > present && since < absent
+    const isLost = isLostInTheEnd(number)
     if (isStable) stable++
     else if (!isLost) addNeverRead(set, found, number)
     if (!(since < absent)) continue
     const lifetime = { number, since, present, absent }
     if (isLost) found.add('lost-element', () => lostElement(set, lifetime))
     // With `linearizable` a stale read is a violation whatever the cluster guarantees, otherwise it is none.
-    else found.add('stale-element', () => staleElement(set, lifetime), linearizable ? [] : 'never')
+    else if (lost[number] === 0)
+      found.add('stale-element', () => staleElement(set, lifetime), linearizable ? [] : 'never')
   }
   return found.result(
     coded(

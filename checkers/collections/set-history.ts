@@ -2,6 +2,9 @@
  * A history of a set as numbers: its elements, their additions, and the content of every read. It is filled operation
  * by operation and keeps none of them. Failed additions are kept separately: they did not happen, so no read may
  * contain them.
+ *
+ * A read is final if it is the last operation of its process, and no addition or fault lies between its beginning and
+ * that of the latest read. Any other read may be stale, because the set need not have converged yet.
  */
 import type { Json, Operation, Process } from '../../src/history/operation.ts'
 import { EventTable } from '../event-table.ts'
@@ -28,8 +31,13 @@ export class SetHistory {
   /** In the order of their completions. */
   readonly reads = new ReadSets()
   private readonly checker: string
-  private readonly onlyLastRead: boolean
-  private readonly open = new Map<Process, { readonly at: number; readonly element: number }>()
+  private readonly onlyFinalReads: boolean
+  private readonly open = new Map<Process, { readonly at: number; readonly element: number; readonly phase: number }>()
+  /** Each event of an addition or a fault begins a new phase. */
+  private phase = 0
+  /** The phase in which the latest successful read began, and by process the final reads, as indices of `reads`. */
+  private finalPhase = -1
+  private readonly final = new Map<Process, number>()
   private readonly numberOf = (value: Json): number => {
     const number = this.values.numberOf(value)
     if (number === this.invoked.length) {
@@ -41,26 +49,38 @@ export class SetHistory {
   }
 
   /** `reads`: which reads to keep. `checker` is named in errors. */
-  constructor(checker: string, reads: 'all' | 'last') {
+  constructor(checker: string, reads: 'all' | 'final') {
     this.checker = checker
-    this.onlyLastRead = reads === 'last'
+    this.onlyFinalReads = reads === 'final'
+  }
+
+  /** The process of each final read, and its index in `reads`. */
+  get finalReads(): ReadonlyMap<Process, number> {
+    return this.final
   }
 
   /** @throws TrialError('input') */
   add(operation: Operation): void {
     const { process, type, f } = operation
+    if (process === 'nemesis' || f === 'add') this.phase++
     if (process === 'nemesis') return
     if (f !== 'add' && f !== 'read') throw unknownFunction(operation, this.checker, ['add', 'read'])
     const at = this.events.add(operation)
     if (type === 'invoke') {
-      this.open.set(process, { at, element: f === 'add' ? this.numberOf(operation.value) : READ })
+      this.open.set(process, { at, element: f === 'add' ? this.numberOf(operation.value) : READ, phase: this.phase })
+      this.final.delete(process)
       return
     }
     const begun = this.open.get(process)!
     this.open.delete(process)
     if (f === 'add') this.completeAddition(begun.element, begun.at, type, at)
     else if (type === 'ok') {
-      if (this.onlyLastRead) this.reads.clear()
+      if (begun.phase > this.finalPhase) {
+        this.finalPhase = begun.phase
+        this.final.clear()
+      }
+      if (this.onlyFinalReads && this.final.size === 0) this.reads.clear()
+      if (begun.phase === this.finalPhase) this.final.set(process, this.reads.length)
       this.reads.add(begun.at, at, elementsOf(operation), this.numberOf)
     }
   }

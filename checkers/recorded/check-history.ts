@@ -70,7 +70,8 @@ export interface HistoryVerdict {
 
 /**
  * Checks a history for exactly-once, the rules of Kafka's log, an isolation level, or with any other checker of
- * `trial check`. It gives the verdict and the findings that the command gives for the same history and options.
+ * `trial check`. It gives the verdict and the findings that the command gives for the same history and options,
+ * except that an open invocation counts as `info`.
  * @throws TrialError('input') if the history is malformed, and TrialError('usage') if an option is wrong
  * @example
  * ```ts

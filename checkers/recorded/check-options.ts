@@ -126,7 +126,7 @@ export interface CheckHistoryOptions {
   readonly duplicates?: boolean | undefined
   /**
    * For `bank`: the total of all balances.
-   * @default the total that most reads show
+   * @default that of a read before the first transfer
    */
   readonly total?: number | bigint | undefined
   /**

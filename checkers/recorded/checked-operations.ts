@@ -60,6 +60,17 @@ export class CheckedOperations {
     return withReason(result, this.whyUnchecked(check, independent))
   }
 
+  /** `open`: the invocations that a file does not complete. One that the checker ignores cannot change its verdict. */
+  whyUnfinished(check: CheckScope, open: readonly Operation[]): UnknownReason | undefined {
+    const first = open.find(invocation => this.unknown.knows(check, invocation))
+    return coded(
+      'incomplete-history',
+      first &&
+        `The file ends before process ${first.process} completes its ${first.f} (index ${first.index}), so its end ` +
+          'may be missing. If the client got no response, complete the operation with info.',
+    )
+  }
+
   /** Undefined if the checker could have failed. */
   whyUnchecked(check: CheckScope, independent: boolean): UnknownReason | undefined {
     const untested = this.accesses.get(check)?.whyUntested(independent)

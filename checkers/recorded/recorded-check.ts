@@ -56,6 +56,7 @@ export class RecordedCheck {
   private isOfTrial = false
   /** `isWhole`: false if the check had to stop before the end of the history. */
   private seen = { operations: 0, notes: [] as readonly string[], isWhole: false, isCutOff: false }
+  private open: readonly Operation[] = []
 
   /** `expired` returns true when the check must stop. @throws TrialError('usage') */
   constructor(settings: CheckSettings, expired: () => boolean, report: (progress: CheckProgress) => void = () => {}) {
@@ -94,6 +95,12 @@ export class RecordedCheck {
     this.seen = { operations, notes, isWhole: operation === undefined, isCutOff }
   }
 
+  /** Also notes the open invocations, because a file may be cut off between two lines. @throws TrialError('input') */
+  readFile(reader: HistoryReader, keepsHistory: boolean): void {
+    this.read(reader, keepsHistory)
+    this.open = reader.open
+  }
+
   /** @throws TrialError('input') */
   finish(): CheckedHistory {
     const { holds, missingKey } = this.keys
@@ -125,15 +132,17 @@ export class RecordedCheck {
       const doing = `${check.name}: checking ${count(operations, 'operation')}`
       this.report({ operations, doing, results })
       if (this.expired()) return cutShort(doing)
-      add(
-        this.hasClients
-          ? this.checked.resultOf(check, check.finish(independent, this.history), independent)
-          : nothingToCheck(check.name),
-      )
+      add(this.hasClients ? this.resultOf(check, independent) : nothingToCheck(check.name))
     }
     if (!this.isOfTrial && this.settings.guarantees.isolation === 'read_uncommitted')
       notes.push(...results.flatMap(isolationNotes))
     return withVerdict()
+  }
+
+  private resultOf(check: RunningCheck, independent: boolean): CheckResult {
+    const result = this.checked.resultOf(check, check.finish(independent, this.history), independent)
+    if (result.verdict !== 'valid' || this.seen.isCutOff) return result
+    return withReason(result, this.checked.whyUnfinished(check, this.open))
   }
 }
 

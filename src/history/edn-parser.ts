@@ -39,6 +39,10 @@ export class EdnParser extends EdnTokens {
     this.marksTextKeys = marksTextKeys
   }
 
+  get isClosed(): boolean {
+    return this.ended
+  }
+
   /** The next operation; undefined at the end. @throws TrialError('input') with the line */
   next(): ReadOperation | undefined {
     if (this.missing !== undefined) return undefined

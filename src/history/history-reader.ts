@@ -37,6 +37,8 @@ interface Parser {
   readonly begun: number
   /** What is missing at the end of a file that is cut off, in a sentence; undefined: nothing. */
   readonly missing: string | undefined
+  /** The operations are in a list whose closing bracket was read, so the file is whole. */
+  readonly isClosed: boolean
   next(): ReadOperation | undefined
 }
 
@@ -77,6 +79,11 @@ export class HistoryReader implements Iterable<Operation> {
   /** The file ends within an operation, or within its list of operations. */
   get isCutOff(): boolean {
     return this.missing !== undefined
+  }
+
+  /** The invocations whose completions may have been cut off with the end of the file. */
+  get open(): readonly Operation[] {
+    return this.parser.isClosed ? [] : this.validator.open
   }
 
   private get missing(): string | undefined {

@@ -45,6 +45,10 @@ export class JsonLinesParser extends ByteWindow {
     this.findBreak()
   }
 
+  get isClosed(): boolean {
+    return this.list === 'closed'
+  }
+
   /** The next operation; undefined at the end. @throws TrialError('input') with the line */
   next(): ReadOperation | undefined {
     for (;;) {

@@ -79,6 +79,12 @@ export class HistoryValidator {
     if (this.refusal !== undefined && 2 * this.furthest > this.latestTime - this.firstTime) throw this.refusal
   }
 
+  /** The invocations without a completion so far, in the order of the history. */
+  get open(): Operation[] {
+    const isOpen = (state: Operation | typeof RETIRED | undefined) => typeof state === 'object'
+    return [...this.usual.filter(isOpen), ...[...this.others.values()].filter(isOpen)].sort((a, b) => a.index - b.index)
+  }
+
   /** The open operation of a process. */
   openOf(process: number): Operation | undefined {
     const open = this.state(process)

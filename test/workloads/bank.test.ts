@@ -31,6 +31,11 @@ describe('a trial without faults', () => {
     expect(reads.at(-1)!.value).not.toEqual(reads[0]!.value)
   })
 
+  it('knows its total without a read before the first transfer', () => {
+    const operations = plan.operations.filter(({ f }) => f !== 'consume')
+    expect(runPlan({ ...plan, operations }, bank).verdict).toBe('valid')
+  })
+
   it('does not when one half of a transfer is missing', () => {
     const last = reads.at(-1)!
     const history = result.history.map(operation =>

@@ -20,7 +20,7 @@ export function checkFile(
   const keepsHistory = check.needsHistory || (request.page && !canReadAgain(path))
   refuseTooLarge(path, keepsHistory || request.hasEqualValues === true)
   withHistoryFile(path, { times, ...(format === undefined ? {} : { format }) }, reader =>
-    check.read(reader, keepsHistory),
+    check.readFile(reader, keepsHistory),
   )
   const outcome = check.finish()
   if (!request.page || outcome.cut !== undefined) return outcome

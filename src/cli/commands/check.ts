@@ -136,7 +136,7 @@ export function defineCheck(command: Command): void {
           .default(CHECK_DEFAULTS.semantics)
           .choices(DELIVERY_SEMANTICS),
       )
-      .option('--total <N>', 'bank: total of all balances; default: the total that most reads show')
+      .option('--total <N>', 'bank: total of all balances; default: that of a read before the first transfer')
       .option('--accounts <NAME...>', 'bank: names of the accounts; default: the accounts that most reads show')
       .option('--negative-balances', 'bank: accounts may be overdrawn'),
   ).action((_: unknown, flags: CheckFlags) => runAction(flags, output => check(command, flags, output)))

@@ -299,6 +299,41 @@ const BANK: readonly CollectionCase[] = [
     verdict: 'valid',
   },
   {
+    name: 'totals that agree, but were all read after a transfer',
+    history: h(
+      '0 transfer {"from":"a","to":"b","amount":5} ok',
+      '0 read {"a":5,"b":10} ok',
+      '0 read {"a":5,"b":10} ok',
+    ),
+    verdict: 'unknown',
+  },
+  {
+    name: 'a first read that overlaps the first transfer',
+    history: h('1 read invoke', '0 transfer {"from":"a","to":"b","amount":5} ok', '1 read {"a":5,"b":10} ok'),
+    verdict: 'unknown',
+  },
+  {
+    name: 'totals that differ, and were all read after a transfer',
+    history: h(
+      '0 transfer {"from":"a","to":"b","amount":5} ok',
+      '0 read {"a":5,"b":10} ok',
+      '0 read {"a":5,"b":15} ok',
+    ),
+    verdict: 'invalid',
+    counts: { 'wrong-total': 1 },
+  },
+  {
+    name: 'a loss that most reads show',
+    history: h(
+      '0 read {"a":10,"b":10} ok',
+      '0 transfer {"from":"a","to":"b","amount":5} ok',
+      '0 read {"a":5,"b":10} ok',
+      '0 read {"a":5,"b":10} ok',
+    ),
+    verdict: 'invalid',
+    counts: { 'wrong-total': 2 },
+  },
+  {
     name: 'half a transfer',
     history: h('0 read {"a":10,"b":10} ok', '0 read {"a":10,"b":10} ok', '0 read {"a":10,"b":15} ok'),
     verdict: 'invalid',
@@ -395,8 +430,9 @@ describe('options', () => {
   it('a bank may be overdrawn, and its total and accounts may be known', () => {
     const overdrawn = h('0 read {"a":10,"b":10} ok', '0 read {"a":-1,"b":21} ok')
     expect(checkWith(bankChecker({ negativeBalances: true }), overdrawn).verdict).toBe('valid')
-    const stolen = h('0 read {"a":10,"b":9} ok', '0 read {"a":10,"b":9} ok')
-    expect(checkWith(bankChecker(), stolen).verdict).toBe('valid')
+    const stolen = h('0 transfer {} ok', '0 read {"a":10,"b":9} ok', '0 read {"a":10,"b":9} ok')
+    expect(checkWith(bankChecker({ total: 19 }), stolen).verdict).toBe('valid')
+    expect(checkWith(bankChecker(), stolen, { total: 20 }).counts).toEqual({ 'wrong-total': 2 })
     expect(checkWith(bankChecker({ total: 20 }), stolen)).toMatchObject({
       verdict: 'invalid',
       counts: { 'wrong-total': 2 },
@@ -410,7 +446,7 @@ describe('options', () => {
 
 it('a bank whose reads all differ shows the first of them, and counts all', () => {
   const reads = Array.from({ length: 40 }, (_, at) => `0 read {"a":${at < 30 ? at : 50},"b":10} ok`)
-  const { counts, findings } = checkWith(bankChecker(), h(...reads))
+  const { counts, findings } = checkWith(bankChecker({ total: 60 }), h(...reads))
   expect(counts).toEqual({ 'wrong-total': 30 })
   expect(findings.map(({ steps }) => steps[0]!.operation)).toEqual([1, 3, 5, 7, 9, 11, 13, 15])
 })

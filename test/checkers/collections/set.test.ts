@@ -185,6 +185,49 @@ const FULL: readonly CollectionCase[] = [
   },
 ]
 
+const FINAL: readonly CollectionCase[] = [
+  {
+    name: 'a final read that lacks what the next client reads',
+    history: h('0 add 1 ok', '0 add 2 ok', '1 read [] ok', '2 read [1] ok', '0 read [1,2] ok'),
+    verdict: 'invalid',
+    counts: { 'lost-element': 2 },
+  },
+  {
+    name: 'a final read with an element twice',
+    history: h('0 add 1 ok', '1 read [1,1] ok', '0 read [1] ok'),
+    verdict: 'invalid',
+    counts: { 'duplicate-element': 1 },
+  },
+  {
+    name: 'a stale read whose client reads again',
+    history: h('0 add 1 ok', '1 read [] ok', '1 read [] info', '0 read [1] ok'),
+    verdict: 'valid',
+  },
+  {
+    name: 'a stale read before the last addition',
+    history: h('0 add 1 ok', '1 read [] ok', '0 add 2 ok', '0 read [1,2] ok'),
+    verdict: 'valid',
+  },
+  {
+    name: 'a stale read before a fault heals',
+    history: h('0 add 1 ok', '1 read [] ok', 'nemesis stop null info', '0 read [1] ok'),
+    verdict: 'valid',
+  },
+  {
+    name: 'a fault after the final reads',
+    history: h('0 add 1 ok', '1 read [] ok', '0 read [1] ok', 'nemesis stop null info'),
+    verdict: 'invalid',
+    counts: { 'lost-element': 1 },
+  },
+]
+
+describe.each([setChecker, setFullChecker()])('the final reads of $name', checker => {
+  it.each(FINAL.map(one => [one.name, one] as const))('%s', (_, { history, verdict, counts = {} }) => {
+    const result = checkWith(checker, history)
+    expect({ verdict: result.verdict, counts: nonZero(result.bad!) }).toEqual({ verdict, counts })
+  })
+})
+
 const nonZero = (counts: { readonly [anomaly: string]: number }): { [anomaly: string]: number } =>
   Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
 
@@ -278,6 +321,12 @@ function byDefinition(history: readonly Operation[]): { lost: number; stale: num
       ? [{ invoked: invocationOf(at), completed: at, value: value as readonly number[] }]
       : [],
   )
+  const latest = Math.max(...reads.map(({ invoked }) => invoked))
+  const finalReads = reads.filter(
+    ({ invoked, completed }) =>
+      history.slice(invoked, latest).every(({ f }) => f !== 'add') &&
+      history.slice(completed + 1).every(({ process }) => process !== history[completed]!.process),
+  )
   const result = { lost: 0, stale: 0 }
   for (const element of [0, 1, 2]) {
     const attempts = history.flatMap(({ f, type, value }, at) => {
@@ -302,7 +351,11 @@ function byDefinition(history: readonly Operation[]): { lost: number; stale: num
         .map(({ invoked }) => invoked),
     )
     if (!(known < absent)) continue
-    if (absent > present) result.lost++
+    if (
+      absent > present ||
+      finalReads.some(({ value, invoked }) => begun < known && known < invoked && !value.includes(element))
+    )
+      result.lost++
     else result.stale++
   }
   return result

@@ -73,7 +73,7 @@ const SAMPLES: readonly (readonly [CheckHistoryOptions, Write, Read])[] = [
   [{ checkers: ['set-full'] }, ...SET],
   [{ checkers: ['total-queue'], drained: false }, ['enqueue', 1], ['drain', null, [1], []]],
   [
-    { checkers: ['bank'] },
+    { checkers: ['bank'], total: 1 },
     ['transfer', { from: 'a', to: 'b', amount: 1 }],
     ['read', null, { a: 0, b: 1 }, { a: 1, b: 0 }],
   ],

@@ -63,7 +63,7 @@ describe('trial check', () => {
       '{"process":1000000,"type":"invoke","f":"read","value":null}\n',
       '{"process":1000000,"type":"ok","f":"read","value":999999}\n',
     )
-    writeFileSync(join(cwd, 'many.jsonl'), lines.join(''))
+    writeFileSync(join(cwd, 'many.jsonl'), `[${lines.join('')}]`)
     const { code, stdout } = await trial(cwd, 'check', 'many.jsonl', '--model', 'register', '--reporter', 'json')
     expect({ code, told: JSON.parse(stdout) }).toMatchObject({
       code: 0,

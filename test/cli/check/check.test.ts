@@ -13,6 +13,7 @@ import { shares } from '../../long.ts'
 afterAll(removeFolders)
 
 const GOOD = jsonl(...did(0, 'write', 1, 1), ...did(1, 'read', null, 1))
+const OPEN_READ = '{"process":1,"type":"invoke","f":"read","value":null}\n'
 const TUPLES = (read: number): string => `{:process 0, :type :invoke, :f :write, :value [:x 1]}
 {:process 0, :type :ok, :f :write, :value [:x 1]}
 {:process 1, :type :invoke, :f :write, :value ["x" 2]}
@@ -126,7 +127,7 @@ const CASES: Readonly<Record<string, Case>> = {
     code: 64,
     says: /line 1: nested more than 64/,
   },
-  'many processes': { file: MANY(59_999), args: ['--model', 'register'], code: 0 },
+  'many processes': { file: `[${MANY(59_999)}]`, args: ['--model', 'register'], code: 0 },
   'many processes, and a value from nowhere': { file: MANY(60_000), args: ['--model', 'register'], code: 1 },
   'keys named like properties': {
     file: PROTO('1'),
@@ -210,6 +211,27 @@ const CASES: Readonly<Record<string, Case>> = {
     args: ['--model', 'register'],
     code: 2,
     says: /No read succeeded/,
+  },
+  'a file cut off before the result of its second read': {
+    file: GOOD + OPEN_READ,
+    args: ['--model', 'register'],
+    code: 2,
+    says: /ends before process 1 completes its read \(index 4\)[^]*incomplete-history/,
+  },
+  'an open invocation in a whole list': { file: `[${GOOD}${OPEN_READ}]`, args: ['--model', 'register'], code: 0 },
+  'a violation before an open invocation': {
+    file: STALE + OPEN_READ,
+    args: ['--model', 'register'],
+    code: 1,
+  },
+  'an open invocation that the checker ignores': {
+    file: jsonl(
+      ...did(0, 'send', [['send', 'a-0', 1]], [['send', 'a-0', [0, 1]]]),
+      ...did(1, 'poll', [['poll']], [['poll', { 'a-0': [[0, 1]] }]]),
+      [2, 'invoke', 'debug-topic-partitions', null],
+    ),
+    args: ['--drained'],
+    code: 0,
   },
   'EDN cut off': {
     file: KNOSSOS.replace('READ', '4').slice(0, -5),

@@ -49,7 +49,7 @@ export function withFinalOperations(
   const finished = clients.filter(one => one.phase === 'done' && unsuccessful(one) === undefined)
   if (checker.name === 'total-queue' && finished.length < clients.length) return [{ ...checker, drained: false }]
   if (checker.name !== 'set' || !finalFunctions.includes('read')) return [checker]
-  // `set` checks only the last read of its history, so it gets the reads of each client separately.
+  // A history does not show which clients have finished, so `set` gets the reads of each of them separately.
   return finished.map(({ host }) => ({
     ...checker,
     concerns: (one: Operation) => (one.f !== 'read' || one.node === host) && (checker.concerns?.(one) ?? true),
