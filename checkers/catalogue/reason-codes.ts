@@ -162,6 +162,10 @@ export const REASON_CODES = {
     'If your code has changed so that [a token](replay.md#keeping-a-failure) has nothing to hit, remove it, ' +
       'and run new trials.',
   ],
+  'outdated-input': [
+    'A token holds input that your definition no longer generates.',
+    'Remove the token, and run new trials.',
+  ],
   'condition-not-met': [
     'A [condition](sweep.md#conditions) did not come about as planned.',
     'If the service did no work, read its last output. For `trial client`, raise `--time` or `--recovery`.',

@@ -8,7 +8,7 @@ import type { Plan } from '../plan/plan.ts'
 import { describeElement } from '../plan/shrink/describe-element.ts'
 import { elementsOf, isByItself } from '../plan/shrink/elements.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
-import { whyFaultsMayMiss } from '../stored/migrations/pin-without-unfired.ts'
+import { lacksUnfired } from '../stored/migrations/pin-without-unfired.ts'
 import { tokenOf } from '../trial/input/resolve-token.ts'
 import { checkPin, lostChoices, type Pin, type PinCheck, requiredFaults } from '../trial/pins/check-pin.ts'
 import { InjectionPoints } from '../trial/pins/injection-points.ts'
@@ -127,7 +127,7 @@ function withToken(run: TracedRun, request: ReportRequest, workload: Workload): 
 const pinOf = (reproduction: Reproduction): Pin => ({
   ...reproduction,
   isRecorded: reproduction.sameBuild !== undefined,
-  excuse: whyFaultsMayMiss(reproduction.release),
+  lacksUnfired: lacksUnfired(reproduction.release),
 })
 
 /** What a new plan file must keep of a pin, whatever the current code does with its plan. */

@@ -102,6 +102,6 @@ export async function checkReplay(
     const texts = failures.flatMap(failure => [failure.text, ...(isKept ? [] : keepLine(failure))])
     throw error(...(isAsked ? [] : [`This replay was expected to be ${expect}.`]), ...texts, ...pinLines)
   }
-  const reason = verdict === 'unknown' ? replayed.reason : replayed.versionNote
+  const reason = [verdict === 'unknown' && replayed.reason, replayed.versionNote].filter(Boolean).join('; ')
   throw error([`'${name}' is ${verdict}, not ${expect}`, reason].filter(Boolean).join(': '), ...output.lines)
 }

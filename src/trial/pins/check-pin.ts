@@ -18,8 +18,8 @@ export interface Pin extends Pick<PointSearch, 'isReported' | 'checkers' | 'sign
   readonly isRecorded: boolean
   /** Ids of the faults that did not fire in the recorded run either. */
   readonly unfired?: readonly number[] | undefined
-  /** Set if the pin does not say which faults fired. It then passes without them, and these words end its warning. */
-  readonly excuse?: string | undefined
+  /** True if the format of the pin does not say which faults fired. */
+  readonly lacksUnfired?: boolean
 }
 
 export interface PinCheck {
@@ -39,31 +39,28 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
   const { isReported, checkers, signal } = pin
   const required = requiredFaults(first, pin)
   const missed = missingFaults(first, required)
-  const { runs, best, finding, others }: SearchedPoints =
+  const { runs, best, finding }: SearchedPoints =
     pin.isRecorded && (missed.length > 0 || isReported !== undefined)
       ? await searchPoints(first, { required, isReported, checkers, signal })
-      : { runs: 0, best: first, others: [] }
+      : { runs: 0, best: first }
   const check = { missed: missed.map(({ id }) => id), runs }
   const moved = best === first ? [] : [movedText(first, best, missed)]
   if (finding !== undefined) return { ...check, failed: { ...best, finding }, warnings: moved }
-  const why = whyUntested(best, required)
-  if (why === undefined) {
-    const beside = others.map(anomaly => `at another point its faults lead to ${anomaly}: run new trials`)
-    return { ...check, warnings: [...moved, ...beside, ...lostChoices(first), ...outdatedValues(first)] }
-  }
-  if (pin.excuse !== undefined) return { ...check, warnings: [`${why.reason}; ${pin.excuse}`] }
+  // The author of a plan file may have chosen its values, too.
+  const why = whyUntested(best, required) ?? (pin.isRecorded ? whyOutdated(first) : undefined)
+  if (why === undefined) return { ...check, warnings: [...moved, ...lostChoices(first)] }
   return { ...check, unknownReason: why, warnings: [] }
 }
 
 /** Ids of the faults that must fire. */
 export function requiredFaults(
   { plan, result }: Pick<RunWithPoints, 'plan' | 'result'>,
-  { isRecorded, unfired = [], excuse }: Pin,
+  { isRecorded, unfired = [], lacksUnfired = false }: Pin,
 ): number[] {
   // Conditions add faults of their own.
   const fired = result.faults.filter(({ id }) => plan.faults.some(fault => fault.id === id))
   // Before shrinking a plan has many faults that never fire, and these pins do not tell which.
-  const isOpen = (!isRecorded || excuse !== undefined) && plan.choices.mode === 'drawn' && fired.length > 0
+  const isOpen = (!isRecorded || lacksUnfired) && plan.choices.mode === 'drawn' && fired.length > 0
   const faults = isOpen ? fired : plan.faults.filter(({ isMoment }) => isMoment !== true)
   return faults.map(({ id }) => id).filter(id => !unfired.includes(id))
 }
@@ -109,10 +106,10 @@ function movedText(first: RunWithPoints, { plan }: RunWithPoints, missed: readon
 }
 
 /** The service may no longer understand the stored values, for example after a field was renamed. */
-const outdatedValues = ({ plan, workload }: RunWithPoints): string[] =>
+const whyOutdated = ({ plan, workload }: RunWithPoints): UnknownReason | undefined =>
   hasUserCode(workload) && hasChangedArbitraries(plan.operations, workload.input)
-    ? ['the arbitraries have changed, and the token has sent its stored values: check that they still fit your code']
-    : []
+    ? coded('outdated-input', 'the definition no longer generates the stored input, which may not reach the bug')
+    : undefined
 
 /** A random choice belongs to one message or disk write, and has no trigger that could be moved. */
 export function lostChoices({ plan: { choices }, result }: Pick<RunWithPoints, 'plan' | 'result'>): string[] {

@@ -32,8 +32,6 @@ export interface SearchedPoints {
   /** The run that failed; else the first valid run in which all faults fired; else the run in which the most fired. */
   readonly best: RunWithPoints
   readonly finding?: Finding
-  /** Anomalies of violations that do not fail the pin. */
-  readonly others: readonly string[]
 }
 
 export function missingFaults({ plan, result }: RunWithPoints, required: readonly number[]): Fault[] {
@@ -49,41 +47,41 @@ export async function searchPoints(first: RunWithPoints, search: PointSearch): P
   const { workload } = first
   const missing = (run: RunWithPoints): number => missingFaults(run, required).length
   const isTested = (run: RunWithPoints): boolean => missing(run) === 0 && passes(run)
-  const others = new Set<string>()
+  // The search goes on after a violation with another anomaly, because the pinned one says more about the fix.
+  let other: Pick<SearchedPoints, 'best' | 'finding'> | undefined
   const missed = missingFaults(first, required)
   const tried = new Set<string>()
   let runs = 0
 
-  async function tryPlan(plan: Plan, failsForAnyAnomaly: boolean) {
+  async function tryPlan(plan: Plan, endsAtAnyAnomaly: boolean) {
     search.signal?.throwIfAborted()
     tried.add(JSON.stringify(plan.faults))
     const points = new InjectionPoints(plan)
     const result = await runAttributed(plan, workload, { observers: [points], ...(checkers && { checkers }) })
     runs++
     const violations = result.findings.filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
-    const finding = violations.find(({ anomaly }) => failsForAnyAnomaly || isReported?.(anomaly))
-    if (finding === undefined) for (const { anomaly } of violations) others.add(anomaly)
-    return { run: { plan, workload, result, points }, finding }
+    const run = { plan, workload, result, points }
+    if (violations[0] !== undefined) other ??= { best: run, finding: violations[0] }
+    return { run, finding: violations.find(({ anomaly }) => endsAtAnyAnomaly || isReported?.(anomaly)) }
   }
 
   let waiting = nextPlans(first, required)
   let best = first
   while (waiting.length > 0 && runs < (isTested(best) ? RUNS : MAX_RUNS)) {
-    // If the plan has run as it was pinned, the further runs look only for its own anomaly.
     const { run, finding } = await tryPlan(waiting.shift()!, missed.length > 0)
-    if (finding !== undefined) return { runs, best: run, finding, others: [...others] }
+    if (finding !== undefined) return { runs, best: run, finding }
     if (isTested(best) || !(isTested(run) || missing(run) < missing(best))) continue
     best = run
     // One more fault fires, so the next one is moved within this plan.
     if (missing(run) > 0) waiting = [...nextPlans(run, required).slice(0, RUNS), ...waiting]
   }
-  // The nearest points may all be harmless. At the others only the pinned anomaly counts, so that a fixed bug passes.
+  // The nearest points may all be harmless.
   const everywhere = isReported === undefined ? [] : inTurns(plansAtEveryPoint(missed, first))
   for (const plan of everywhere.filter(({ faults }) => !tried.has(JSON.stringify(faults))).slice(0, MAX_RUNS - runs)) {
     const { run, finding } = await tryPlan(plan, false)
-    if (finding !== undefined) return { runs, best: run, finding, others: [...others] }
+    if (finding !== undefined) return { runs, best: run, finding }
   }
-  return { runs, best, others: [...others] }
+  return { runs, best, ...other }
 }
 
 /** Moves the faults that did not fire, and those that they wait for. If all fired, moves the first of each chain. */

@@ -1,6 +1,7 @@
 /** One pin against several versions of a client: a crash at its third send, which is between a debit and a credit. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import fc from 'fast-check'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { replayPin } from '../../../src/replay/replay-pin.ts'
 import { findReproduction } from '../../../src/replay/reproduction.ts'
@@ -77,6 +78,27 @@ it('refuses a plan that waits for an unknown event, and names the nearest', asyn
   })
 })
 
+it('a pin is unknown if a field of its stored input was renamed, although the bug remains', LONG, async () => {
+  const billing = (field: string, isFixed = false) =>
+    defineWorkload({
+      name: 'billing',
+      topics: [{ name: 'orders', partitions: 1 }],
+      value: fc.record({ [field]: fc.integer({ min: 1, max: 99 }) }),
+      clients: { async idle() {} },
+      check: ({ log }) => isFixed || log['orders-0']!.every(({ value }) => !(field in JSON.parse(value!))),
+    })
+  const workload = billing('amount')
+  const stored = generatePlan('pin', { ...options, workload: 'billing', operations: 3 }, workload)
+  const result = await runTrial(stored, workload)
+  const { token } = unshrunk({ plan: stored, workload, result, finding: firstBad(result)! })
+  const replayed = async (changed: typeof workload) => {
+    const { run, pin } = await replayPin(await findReproduction(token!, [changed]), { home: 'test' })
+    return [run.result.verdict, pin?.unknownReason?.reasonCode]
+  }
+  expect(await replayed(billing('cents'))).toEqual(['unknown', 'outdated-input'])
+  expect(await replayed(billing('amount', true))).toEqual(['valid', undefined])
+})
+
 describe('a pin', LONG, () => {
   let token: string
   let file: PlanFile
@@ -111,9 +133,9 @@ describe('a pin', LONG, () => {
     expect((await replay(saved(planFileOf(run)), `send ${PINNED}`)).run.finding?.anomaly).toBe('half-done')
   })
 
-  it('only warns of another anomaly at another point', async () => {
-    const { run, pin } = await replay(token, `send ${PINNED}`, 'other-mistake')
-    expect([run.result.verdict, pin?.warnings]).toEqual(['valid', [expect.stringContaining('other-mistake')]])
+  it('fails for another anomaly at another point', async () => {
+    const { run } = await replay(token, `send ${PINNED}`, 'other-mistake')
+    expect([run.result.verdict, run.finding?.anomaly]).toEqual(['invalid', 'other-mistake'])
   })
 
   it('is unknown if its fault cannot fire, and so is the plan file of that replay', async () => {
@@ -148,10 +170,10 @@ describe('a pin', LONG, () => {
     expect(run.result.verdict).toBe('unknown')
   })
 
-  it('of version 0.1.0 then passes with a warning that names the fault and the version', async () => {
-    const { run, pin } = await replay(saved({ ...file, build: RELEASES[2].build }), NO_SENDS)
-    expect(run.result.verdict).toBe('valid')
-    expect(pin?.warnings).toEqual([expect.stringMatching(/plan\.faults\[0\].*version 0\.1\.0/)])
+  it('of version 0.1.0 is then unknown too, and names its version', async () => {
+    await expect(inTest(saved({ ...file, build: RELEASES[2].build }), NO_SENDS)).rejects.toThrow(
+      /unknown.*plan\.faults\[0\][^]*version 0\.1\.0/,
+    )
   })
 
   it('that was written by hand keeps its points', async () => {

@@ -4,6 +4,9 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { inputGroups, isInputOperation } from '../../../../src/config/input.ts'
 import type { PlanOperation } from '../../../../src/config/workload.ts'
 import { type EntityStep, fromResponse, type ServiceOptions, type Workload } from '../../../../src/index.ts'
+import { CATALOGUE } from '../../../../src/plan/conditions/catalogue.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { shrinkWithInput } from '../../../../src/plan/shrink/shrink-with-input.ts'
 import { packPlan, unpackPlan } from '../../../../src/stored/tokens/pack-plan.ts'
@@ -82,6 +85,23 @@ describe('generated values', () => {
     expect(first).toMatchObject({ cutShort: true, executions: 16 })
     const { plan } = await shrunk(wallet(), isLarge, first.plan)
     expect(valuesIn(plan.operations)).toMatchObject([{ cents: 37, note: '' }])
+  })
+
+  it.each([
+    ['single records', withFeed({ value: (id: number) => event(id).map(one => ({ ...one, text: 'one two three' })) })],
+    ['entities', withSteps([step('open'), step('pay')])],
+  ])('of %s do not count as changed under any condition', LONG, (_, more) => {
+    const workload = wallet(more)
+    const changed = CATALOGUE.filter(({ name }) => {
+      const conditions = { [name]: name === 'recordSize' ? 2_000 : 5 }
+      const { operations } = generatePlan(
+        'a',
+        { ...DEFAULT_GENERATE_OPTIONS, workload: 'wallet', conditions },
+        workload,
+      )
+      return hasChangedArbitraries(operations, ofUser(workload).input)
+    })
+    expect(changed.map(({ name }) => name)).toEqual([])
   })
 
   it('stay as they are if the arbitrary has changed', async () => {
