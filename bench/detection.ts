@@ -17,7 +17,7 @@ import { type Defect, type DefectId, DEFECTS, historicalDefects, isDefectId } fr
 import { FAULT_RATES, type FaultRate } from '../src/plan/generate-options.ts'
 import { isMeans, MEANS } from '../src/plan/leave-out.ts'
 import { buildId } from '../src/stored/build-id.ts'
-import { defaultJobs } from '../src/campaign/subjects/simulation/options.ts'
+import { defaultJobs } from '../src/campaign/subjects/simulation/executors/thread-budget.ts'
 import { WorkerPool } from '../src/campaign/subjects/simulation/executors/worker-pool.ts'
 import { SEARCHES } from '../src/campaign/subjects/simulation/search/blocks.ts'
 import { comparisonLines } from './detect/compare-searches.ts'

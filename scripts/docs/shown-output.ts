@@ -26,7 +26,8 @@ const isGap = (line: string | undefined): boolean => line?.trim() === GAP
 function linesOf(text: string): string[] {
   const lines: string[] = []
   let previous = GAP
-  for (const row of rowsOf(text)) {
+  // Only a slow replay prints its progress.
+  for (const row of rowsOf(text).filter(one => !/^replaying \S+: /.test(one))) {
     const joined = `${lines.at(-1)} ${row.trim()}`
     const hasLabel = /^ {2}[a-z][a-z ]*? {2}/.test(row)
     const mayContinue = row.startsWith(' ') && !hasLabel && !isGap(row) && !previous.endsWith(GAP)

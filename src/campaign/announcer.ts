@@ -34,6 +34,12 @@ export class Announcer {
   }
 
   found(summary: TrialSummary): void {
+    if (summary.failure === undefined) return
+    this.tellVerdict(summary)
+    this.tellWhyGoingOn(summary)
+  }
+
+  tellVerdict(summary: TrialSummary): void {
     const { failure } = summary
     if (failure === undefined) return
     const { workload, home } = this.definitionOf(failure)
@@ -46,7 +52,6 @@ export class Announcer {
       this.printed.add(command)
       this.output.warn(earlyLines(failure, workload, command, this.request.shrinkBudget > 0))
     }
-    this.tellWhyGoingOn(summary)
     this.update(summary)
   }
 
@@ -85,8 +90,10 @@ export class Announcer {
     if (this.signal?.aborted === true) this.printTokens()
   }
 
-  finished({ index, seed, failure, isRepeated }: TrialSummary): void {
+  finished({ index, seed, failure, isRepeated, unexplained }: TrialSummary): void {
     this.waiting.delete(index)
+    if (unexplained !== undefined && isRepeated !== true)
+      this.output.warn(`warning: seed ${seed} has failed, but a further run with it did not finish: ${unexplained.why}`)
     if (this.announced.delete(index) && failure !== undefined && isRepeated === true)
       this.output.warn(`a later trial also shows ${failure.finding.anomaly}, and is reported in place of seed ${seed}`)
   }

@@ -137,7 +137,15 @@ export class CampaignRecord {
     if (isHopeless === true) this.hopelessWorkloads.add(workload)
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} does not work even without faults, so further trials would show nothing`
-    const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless', 'endsCampaign'])
+    const record = without(summary, [
+      'failure',
+      'clusterBug',
+      'isRepeated',
+      'reported',
+      'isHopeless',
+      'endsCampaign',
+      'unexplained',
+    ])
     if (summary.verdict === 'unknown') this.tellUnknown(withOrigin(record, this.request))
     if (nondeterminism !== undefined)
       this.output.line(describeDifference(workload, seedOf(withOrigin(record, this.request)), nondeterminism))

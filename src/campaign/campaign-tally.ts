@@ -95,7 +95,8 @@ export class CampaignTally {
     this.harnessError = strongest(
       this.harnessError,
       crash === undefined ? ExitCode.Valid : ExitCode.Internal,
-      (failure ?? trial.clusterBug)?.error ?? ExitCode.Valid,
+      // A report that could not be made changes nothing about a violation.
+      trial.clusterBug?.error ?? ExitCode.Valid,
     )
   }
 

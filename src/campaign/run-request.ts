@@ -20,6 +20,7 @@ import type { CampaignOutput } from './subjects/core/output.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import { writeCorpus } from './subjects/simulation/corpus-file.ts'
 import type { Recipe } from './subjects/simulation/search/knowledge.ts'
+import { startHeartbeat } from './subjects/core/heartbeat.ts'
 import { runSubjects } from './subjects/core/run-subjects.ts'
 import type { Subject } from './subjects/core/subject.ts'
 import { WHOLE } from './subjects/core/shards.ts'
@@ -69,7 +70,14 @@ function tryPlan(baseSeed: string, options: GenerateOptions, workload: Workload)
   }
 }
 
-export async function runRequest(
+export function runRequest(...given: Parameters<typeof runToEnd>): Promise<CampaignOutcome> {
+  const [{ workloads }, record] = given
+  // A sweep of real processes has lines of its own.
+  const endHeartbeat = workloads.every(hasPlans) ? startHeartbeat(() => record.printProgress()) : undefined
+  return runToEnd(...given).finally(endHeartbeat)
+}
+
+async function runToEnd(
   request: CampaignRequest,
   record: CampaignRecord,
   output: CampaignOutput,
@@ -188,6 +196,7 @@ function simulatedSubject(
       more.onShrinking?.(job, executions)
       record.shrinks(job, executions)
     },
+    onVerdict: summary => announcer.tellVerdict(summary),
     onFound: summary => announcer.found(summary),
     onAlwaysFailing: workload => announcer.failsAlways(workload),
     onShrunk: summary => {
@@ -196,7 +205,8 @@ function simulatedSubject(
     },
     onResult: summary => {
       announcer.finished(summary)
-      const kept = stopsAtOnce && isInterrupted() ? unreported(summary, request) : summary
+      const skipsReport = (stopsAtOnce && isInterrupted()) || summary.unexplained?.isUntraceable === true
+      const kept = skipsReport ? unreported(summary, request) : summary
       const isLate = Date.now() >= (more.shrinksUntil ?? Infinity)
       if (isLate && summary.failure?.cutShort === true && summary.isRepeated !== true) announcer.timeIsUp()
       record.add(kept, skipsWhatIf || isInterrupted() || isLate)

@@ -15,6 +15,11 @@ import { asUserWorkload } from '../../workloads/kinds.ts'
 /** A user's check may put whole rows into a title. The story has all of it. */
 const LONGEST_TITLE = 300
 
+export function shortTitle(finding: SeededFailure['finding'], plan: SeededFailure['plan'], workload: Workload): string {
+  const title = maskedSentences(labelledTitle(finding, plan, asUserWorkload(workload)?.userCode))
+  return shortened(title.replace(/\s+/g, ' '), LONGEST_TITLE)
+}
+
 /** @param command undefined if only the report will be able to reproduce the failure */
 export function earlyLines(
   { finding, plan, origin }: Pick<SeededFailure, 'finding' | 'plan' | 'origin'>,
@@ -23,10 +28,9 @@ export function earlyLines(
 
   willShrink = false,
 ): string {
-  const title = maskedSentences(labelledTitle(finding, plan, asUserWorkload(workload)?.userCode)).replace(/\s+/g, ' ')
-  const shown = shortened(title, LONGEST_TITLE)
+  const title = shortTitle(finding, plan, workload)
   return [
-    `found ${finding.anomaly} in ${workload.name}, seed ${seedOf({ ...plan, origin })}: ${shown}`,
+    `found ${finding.anomaly} in ${workload.name}, seed ${seedOf({ ...plan, origin })}: ${title}`,
 
     ...field('note', willShrink && command !== undefined ? 'This plan is not shrunk yet.' : null),
     ...(command === undefined ? [] : closingLines(null, command)),

@@ -33,6 +33,7 @@ import type { Timeline } from '../../reports/trace/timeline/timeline.ts'
 import { buildId } from '../stored/build-id.ts'
 import { runAttributed } from '../trial/attribution/attribute-findings.ts'
 import type { RunOptions } from '../trial/run-plan.ts'
+import type { FailedTrial } from '../trial/shrink-failure.ts'
 import { sizeOf } from '../trial/plan-size.ts'
 import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { withControls } from './cause-controls.ts'
@@ -59,6 +60,8 @@ export interface ReportRequest {
   readonly finding?: Finding | undefined
   /** Selects the finding from those of the run, when it is not known in advance. */
   readonly choose?: (findings: readonly Finding[]) => Finding | undefined
+  /** Called with a failing run before it is explained. */
+  readonly onFailure?: ((failed: FailedTrial) => void) | undefined
   /** What the report of a run without a failure is about. */
   readonly subject?: Finding
   /** The finding of a monitor that has led to this plan; absent: none has. */
@@ -192,6 +195,8 @@ export async function traceRun(
       'two identical runs differed, which is a bug of Kafka Trial: try `trial run --verify-determinism`',
     )
   }
+  const finding = findingOf(request, result)
+  if (finding?.status === 'bad') request.onFailure?.({ plan, workload, result, finding })
   const references = request.references ?? made
   return withControls(plan, workload, control =>
     describeRun({ ...request, references, control, continued }, workload, result, trace),
@@ -338,18 +343,12 @@ function withRepetition(model: ReportModel, { repeated, home = 'test' }: ReportR
 
 /** The finding of this run that the request asks for. */
 function findingOf(request: ReportRequest, result: TrialResult): Finding | undefined {
-  return (
-    result.findings.find(
-      other =>
-        request.finding !== undefined &&
-        other.anomaly === request.finding.anomaly &&
-        other.status === request.finding.status &&
-        other.isClusterBug === request.finding.isClusterBug,
-    ) ??
-    request.finding ??
-    request.choose?.(result.findings) ??
-    result.findings.find(({ status }) => status === 'bad')
-  )
+  const { finding } = request
+  if (finding === undefined)
+    return request.choose?.(result.findings) ?? result.findings.find(({ status }) => status === 'bad')
+  const isSame = ({ anomaly, status, isClusterBug }: Finding): boolean =>
+    anomaly === finding.anomaly && status === finding.status && isClusterBug === finding.isClusterBug
+  return result.findings.find(isSame) ?? finding
 }
 
 type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'origin' | 'repeated'>

@@ -24,7 +24,7 @@ import { reportedViolation, type Reproduction } from './reproduction.ts'
 import { coded, type UnknownReason, unknownResult, withTrialVerdict } from '../../checkers/verdict.ts'
 import { whyNotAsNamed } from '../trial/users/unmet-conditions.ts'
 
-export interface ReplayRequest {
+export interface ReplayRequest extends Pick<ReportRequest, 'onFailure'> {
   readonly home: Home
   /** Known issues of Kafka to fix in this run. */
   readonly fixes?: Plan['fixes']
@@ -93,6 +93,7 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
     ...unshrunk(failed),
     expected: failed.result.digests,
     remaining: remainingOf(failed.plan),
+    onFailure: request.onFailure,
     home,
     checkers,
   }
@@ -151,6 +152,7 @@ function reportRequestOf(reproduction: Reproduction, request: ReplayRequest): Re
   return {
     plan,
     remaining: remainingOf(plan),
+    onFailure: request.onFailure,
     home,
     checkers,
     // With fixes the plan is a different one, which neither token, file nor seed names.

@@ -7,5 +7,10 @@ export function pulseObservers({ cluster }: Plan): Observer[] {
   if (!PULSE.hasSubscribers) return []
   // As long as virtual time advances, the servers append to the metadata log, or at least fetch from each other.
   const pulse = cluster.metadata === 'zookeeper' ? 'request-sent' : 'raft-append'
-  return [{ wants: kind => kind === pulse, observe: (_event, _node, _incarnation, time) => PULSE.publish(time) }]
+  // A client's request is observed within the user's code, where a listener would read the simulated clock.
+  const servers = new Set(cluster.servers.map(({ host }) => host))
+  const observe: Observer['observe'] = (_event, node, _incarnation, time) => {
+    if (servers.has(node)) PULSE.publish(time)
+  }
+  return [{ wants: kind => kind === pulse, observe }]
 }

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { flagsFor } from '../setup/v8-flags.ts'
-import { type CommandLine, HANGS_AFTER_MS, MAIN, type Outcome, runWarm } from './warm-process.ts'
+import { type CommandLine, HANGS_AFTER_MS, MAIN, type Outcome, runWarm, withoutProgress } from './warm-process.ts'
 
 export { type CommandLine, MAIN, type Outcome }
 export const ENTRY = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url))
@@ -51,7 +51,7 @@ function run(cwd: string, args: readonly string[], program = process.execPath): 
   child.stdin.on('error', () => {}).end()
   return new Promise((resolve, reject) => {
     child.on('error', reject)
-    child.on('close', code => resolve({ code, stdout, stderr }))
+    child.on('close', code => resolve({ code, stdout, stderr: withoutProgress(stderr) }))
   })
 }
 

@@ -23,6 +23,9 @@ export interface Outcome {
   readonly stderr: string
 }
 
+/** A replay prints these lines only if it takes long, which depends on the machine. */
+export const withoutProgress = (stderr: string): string => stderr.replace(/^replaying \S+: .*\n/gm, '')
+
 export interface CommandLine {
   readonly cwd: string
   readonly args: readonly string[]
@@ -77,7 +80,7 @@ class WarmProcess {
     this.child.send({ cwd, args, endMarker })
     await this.until(() => Object.values(this.output).every(text => text.split(endMarker).length === 3))
     const [stdout = '', result] = this.output.stdout.split(endMarker)
-    const [stderr = ''] = this.output.stderr.split(endMarker)
+    const [stderr = ''] = withoutProgress(this.output.stderr).split(endMarker)
     if (result === undefined) return { code: this.child.exitCode, stdout, stderr }
     const { code, isReusable } = JSON.parse(result) as { code: number; isReusable: boolean }
     this.isReusable &&= isReusable

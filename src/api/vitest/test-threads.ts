@@ -2,6 +2,8 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import { isShipped } from '../../../workloads/index.ts'
 import { isInspected } from '../../base/runtime/debugging.ts'
+import { wholeProcessors } from '../../base/runtime/machine-limits.ts'
+import { afterThreadTime } from '../../base/runtime/time-limits.ts'
 import { IS_COMPILED } from '../../base/package-folder.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import { isShortCampaign, optimiseLess } from '../../campaign/short-campaign.ts'
@@ -9,19 +11,17 @@ import type { Executor } from '../../campaign/subjects/simulation/executors/exec
 import { inProcessExecutor } from '../../campaign/subjects/simulation/executors/in-process-executor.ts'
 import { threadExecutor } from '../../campaign/subjects/simulation/executors/thread-executor.ts'
 import { WorkerPool } from '../../campaign/subjects/simulation/executors/worker-pool.ts'
-import { defaultJobs, type SimulatedOptions } from '../../campaign/subjects/simulation/options.ts'
+import type { SimulatedOptions } from '../../campaign/subjects/simulation/options.ts'
 import { type SharedService, shareService } from '../../service/hosting/workload/portable-service.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { seedOf } from '../../stored/seeds/portable-seed.ts'
 import { guardThread } from '../../campaign/subjects/core/loop-guard.ts'
 import { watchProcessEnd } from './process-end.ts'
-import { ProcessorShare } from './processor-share.ts'
+import { ProcessorShare } from '../../campaign/subjects/simulation/executors/processor-share.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 import { asService } from '../../../workloads/kinds.ts'
 
-/** A new thread spends about as long on loading and compiling as on this many trials. */
-const TRIALS_FOR_A_THREAD = 10
-/** The next test of a file begins within this time, and gets the threads with their compiled code. */
+/** The next test of a file begins within this much of the thread's time, and gets the threads with their compiled code. */
 const KEPT_FOR_MS = 1_000
 
 const isOwnObject = (workload: Workload | string): workload is Workload =>
@@ -70,22 +70,20 @@ function inTestThread({ workloads }: CampaignRequest): Executor {
 
 function inWorkers(request: CampaignRequest, service: SharedService | undefined): Executor {
   const { jobs, trials, hasDefaultJobs, workloads } = request
-  const threads = Math.min(jobs, Math.ceil(trials / (hasDefaultJobs ? TRIALS_FOR_A_THREAD : 1)))
+  const threads = Math.min(jobs, trials)
   // A kept thread would have an earlier version of a config file, and not the result of `setup`.
   const isKept = service !== undefined && asService(workloads[0]!)?.setup === undefined
   return async (options, host, signal) => {
-    const share = new ProcessorShare()
     const pool = isKept ? takePool() : undefined
-    const isShort = isShortCampaign({ trials, jobs: threads }, defaultJobs(), process.versions.node)
+    const isShort = isShortCampaign({ trials, jobs: threads }, wholeProcessors(), process.versions.node)
     const restoreFlags = isShort ? optimiseLess() : undefined
     // Shrinking takes hundreds of executions, so it restores full optimisation.
     const onShrinking: typeof host.onShrinking = (...given) => {
       restoreFlags?.()
       host.onShrinking(...given)
     }
-    const allowed = (): number => (hasDefaultJobs ? share.threads : threads)
-    await threadExecutor(threads, pool, { service, allowed })(options, { ...host, onShrinking }, signal).finally(() => {
-      share.end()
+    const execute = threadExecutor(threads, pool, { service, hasBudget: hasDefaultJobs })
+    await execute(options, { ...host, onShrinking }, signal).finally(() => {
       restoreFlags?.()
       if (pool !== undefined) keepPool(pool)
     })
@@ -97,7 +95,7 @@ const idlePools = new Map<WorkerPool, NodeJS.Timeout>()
 
 function takePool(): WorkerPool {
   const [pool = new WorkerPool()] = idlePools.keys()
-  clearTimeout(idlePools.get(pool))
+  clearInterval(idlePools.get(pool))
   idlePools.delete(pool)
   return pool
 }
@@ -108,5 +106,5 @@ function keepPool(pool: WorkerPool): void {
     void pool.close()
   }
   pool.unref()
-  idlePools.set(pool, setTimeout(close, KEPT_FOR_MS).unref())
+  idlePools.set(pool, afterThreadTime(KEPT_FOR_MS, close).unref())
 }

@@ -131,7 +131,7 @@ export interface RunTrialsOptions extends Partial<
   readonly maxFailures?: number
   /**
    * Worker threads. An object with other functions than `generator` and `checkers` gets none.
-   * @default a share of the processors, and at most one for ten trials; or as many runs of real processes as fit on the machine
+   * @default as many as processors, memory and trials allow
    */
   readonly jobs?: number | `${number}%`
   /** The part of the campaign to run, such as `'1/4'`. */

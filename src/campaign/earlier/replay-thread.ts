@@ -3,15 +3,14 @@
  */
 import { Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
-import { workerResult } from '../../base/worker-result.ts'
 import type { ReplayedPin } from '../../replay/replay-pin.ts'
-import { loopText, watchForLoop } from '../subjects/core/endless-loops.ts'
+import { watchThread } from '../subjects/core/stuck-threads.ts'
+import { outcomeOfJob } from '../subjects/core/thread-job.ts'
 import type { TrialSummary } from '../subjects/trial-summary.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import type { StoredFailure } from './failure-store.ts'
 
 const SCRIPT = programFile('src/campaign/earlier/replay-worker.js')
-const TIMEOUT_MS = 300_000
 
 type ReplayOptions = Pick<CampaignRequest, 'configFile' | 'out' | 'writesReports' | 'keepsTraces' | 'switches'>
 
@@ -30,24 +29,13 @@ export class ReplayThread {
   /** @returns a sentence if the replay has no result */
   async replay(job: ReplayJob, signal: AbortSignal): Promise<ReplaySummary | string> {
     const worker = (this.worker ??= new Worker(SCRIPT).on('error', () => void this.close()))
-    const timer = setTimeout(() => void this.close(), TIMEOUT_MS)
-    let why = 'the replay did not finish'
-    const stopWatching = watchForLoop(worker.threadId, place => {
-      why = `your code ${loopText(place)}`
-      void this.close()
-    })
     worker.postMessage(job)
-    try {
-      const summary = await workerResult<ReplaySummary | string>(worker, signal)
-      if (summary === undefined) throw new Error(why)
-      return summary
-    } catch (error) {
-      await this.close()
-      return String(error)
-    } finally {
-      clearTimeout(timer)
-      stopWatching()
-    }
+    const outcome = await outcomeOfJob<ReplaySummary | string>(worker, { signal, watch: watchThread }).catch(String)
+    if (typeof outcome !== 'string' && outcome.end === 'result') return outcome.result
+    await this.close()
+    if (typeof outcome === 'string') return outcome
+    if (outcome.end === 'stuck') return outcome.stuck.reason
+    return outcome.end === 'memory' ? 'the replay ran out of memory' : 'the replay did not finish'
   }
 
   /** The next replay sees the source files of services as they are then. */

@@ -2,7 +2,7 @@
 import '../../register.ts'
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
 import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
-import { allowSamples } from '../subjects/core/endless-loops.ts'
+import { allowSamples, noteStartOfJob } from '../subjects/core/stuck-threads.ts'
 import { reload } from '../../base/runtime/reload.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
 import { replayPin } from '../../replay/replay-pin.ts'
@@ -65,6 +65,7 @@ if (getEnvironmentData(WATCHED_THREADS) === true) reportFileUses()
 allowSamples()
 parentPort?.on('message', (job: ReplayJob | 'reload') => {
   if (job === 'reload') return reload()
+  noteStartOfJob()
   void replayStored(job)
     .then(summary => parentPort?.postMessage(summary))
     .catch((error: unknown) => parentPort?.postMessage(String(error)))

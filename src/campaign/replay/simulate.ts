@@ -14,6 +14,10 @@ import { homeOf } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import { versionNoteOf } from '../../replay/version-note.ts'
 import { runWhatIf } from '../../replay/what-if.ts'
+import { reasonOf as errorText } from '../../base/files/write-file.ts'
+import { withoutReport } from '../../replay/run-store/report-failure.ts'
+import { type FailedTrial, unshrunk } from '../../trial/shrink-failure.ts'
+import { ReplayProgress } from './replay-progress.ts'
 import { type Replayed, type ReplaySettings, shows, writesReport } from './replayed.ts'
 import { damageIn, damageLines } from '../../trial/users/damage-risks.ts'
 import { reasonIn } from '../../../checkers/verdict.ts'
@@ -26,14 +30,15 @@ export async function simulate(
 ): Promise<Replayed> {
   const { workload } = reproduction
   const { expect, out, whatIfRuns: runs } = settings
-  const replayed = await runPlan(reproduction, settings)
+  const replayed = await runKeepingVerdict(reproduction, settings, output)
   const { run, failures, excusesClusterBug } = replayed
   if (run === undefined || !writesReport(settings)) return replayed
   const isTest = expect !== undefined
   if (isTest && (failures.length === 0 || shows(replayed, expect) || excusesClusterBug)) return replayed
   prepareOut(out)
   const options = { trace: settings.detail === 'report and trace', isReplay: true, isRenewed: runs !== undefined }
-  const prepared = prepareReport(run, out, options)
+  let prepared!: ReturnType<typeof prepareReport>
+  if (!output.attempt(() => void (prepared = prepareReport(run, out, options)))) return replayed
   const write = async (): Promise<void> => {
     // A number that the user gives is not cut short for long runs.
     const budget = runs === undefined ? undefined : { runs, events: Number.POSITIVE_INFINITY }
@@ -49,11 +54,43 @@ export async function simulate(
   return { ...replayed, run: shown, failures: failuresOf(shown, path), pendingReport: { path, write } }
 }
 
-async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Promise<Replayed> {
+/** An error in the explanation of a failure costs only its story. */
+async function runKeepingVerdict(
+  reproduction: Reproduction,
+  settings: ReplaySettings,
+  output: CampaignOutput,
+): Promise<Replayed> {
+  const { workload } = reproduction
+  const progress = new ReplayProgress(workload, output)
+  let failed: FailedTrial | undefined
+  const onFailure = (found: FailedTrial): void => {
+    if (besideClusterBugs(found.result) !== undefined) return
+    failed = found
+    if (found.finding.anomaly !== settings.expect) progress.found(found.finding, found.plan)
+  }
+  try {
+    return await runPlan(reproduction, settings, onFailure)
+  } catch (error) {
+    if (failed === undefined || settings.signal?.aborted === true) throw error
+    const failure = withoutReport(unshrunk(failed), workload, homeOf(workload, settings.configFile, settings.test))
+    output.warn(`warning: the failure has no story and no report: ${errorText(error)}`)
+    const verdict = { verdict: 'invalid', reason: undefined, excusesClusterBug: false } as const
+    return { ...verdict, workload: workload.name, result: failed.result, failures: [failure], warnings: [] }
+  } finally {
+    progress.end()
+  }
+}
+
+async function runPlan(
+  reproduction: Reproduction,
+  settings: ReplaySettings,
+  onFailure: (failed: FailedTrial) => void,
+): Promise<Replayed> {
   const { plan, workload, isWitness } = reproduction
   const { expect, fixes = [] } = settings
   const request = {
     ...settings,
+    onFailure,
     home: homeOf(workload, settings.configFile, settings.test),
     ...(expect && { anomaly: expect }),
   }

@@ -5,9 +5,10 @@ import { LimitError, withinDepth } from '../../base/files/input-limits.ts'
 import { readWithin } from '../../base/files/read-file.ts'
 import { selectCheckers } from '../../../checkers/index.ts'
 import { decodeFile } from '../../base/files/file-text.ts'
+import { wholeProcessors } from '../../base/runtime/machine-limits.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
-import { defaultJobs } from '../subjects/simulation/options.ts'
+import { defaultJobs } from '../subjects/simulation/executors/thread-budget.ts'
 import { belongsTo } from '../../config/metadata-modes.ts'
 import { isClientFault, SIMULATED_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
 import { chosenFaults } from '../../plan/sweep/chosen-faults.ts'
@@ -180,7 +181,7 @@ function shardOf(text: string | undefined): CampaignShard | undefined {
 export function jobsOf(text: string | undefined): number {
   if (text === undefined) return defaultJobs()
   if (!text.endsWith('%')) return wholeNumber('--jobs', text, 1, 1_024)
-  return Math.max(1, Math.floor((defaultJobs() * wholeNumber('--jobs', text.slice(0, -1), 1, 400)) / 100))
+  return Math.max(1, Math.floor((wholeProcessors() * wholeNumber('--jobs', text.slice(0, -1), 1, 400)) / 100))
 }
 
 function checkersOf(lists: readonly string[] | undefined): readonly string[] | undefined {

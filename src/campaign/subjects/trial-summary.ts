@@ -119,6 +119,8 @@ export interface TrialSummary extends CampaignJob {
   readonly clusterBug?: ShrunkFailure
   /** The failure as the worker has reported it; absent: the campaign makes the report. */
   readonly reported?: ReportedFailure
+  /** The work on a failure has ended early. If a traced run has cost it its thread, no other thread may try one. */
+  readonly unexplained?: { readonly why: string; readonly isUntraceable?: boolean }
   /** As in `CheckResult`: the campaign stops. */
   readonly isHopeless?: true
   /** The user's code has cost the trial its thread. Further trials would each take as long, and show no more. */

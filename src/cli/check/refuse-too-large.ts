@@ -1,5 +1,5 @@
 /** Refuses histories that certainly need more memory than the machine has, before they are read. */
-import { totalmem } from 'node:os'
+import { totalMemory } from '../../base/runtime/machine-limits.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { type EstimatedSize, estimateSize } from '../../history/estimate-size.ts'
 import { historyPath } from '../../history/history-file.ts'
@@ -19,7 +19,7 @@ const GIGABYTE = 1e9
 export function refuseTooLarge(path: string, isHeld: boolean): void {
   const file = historyPath(path)
   const size = estimateSize(file)
-  const error = size === undefined ? undefined : tooLarge(file, size, isHeld, memoryOfMachine())
+  const error = size === undefined ? undefined : tooLarge(file, size, isHeld, totalMemory())
   if (error !== undefined) throw error
 }
 
@@ -50,10 +50,4 @@ function inGigabytes(bytes: number): string {
 function roundDown(lines: number): number {
   const unit = 10 ** Math.max(0, Math.floor(Math.log10(lines)) - 1)
   return Math.floor(lines / unit) * unit
-}
-
-/** A container may have less memory than the machine. */
-function memoryOfMachine(): number {
-  const constrained = process.constrainedMemory()
-  return constrained > 0 ? Math.min(totalmem(), constrained) : totalmem()
 }

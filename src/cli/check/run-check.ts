@@ -3,12 +3,12 @@
  * stop and return its results so far. If it does not respond in time, it is terminated, and its last progress message
  * is the result.
  */
-import { totalmem } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { mergeVerdicts } from '../../../checkers/compose.ts'
 import type { CheckProgress } from '../../../checkers/recorded/recorded-check.ts'
 import { programFile } from '../../base/package-folder.ts'
-import { workerResult } from '../../base/worker-result.ts'
+import { totalMemory } from '../../base/runtime/machine-limits.ts'
+import { outcomeOfJob } from '../../campaign/subjects/core/thread-job.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
 
 /** Time for a response after the request to stop. */
@@ -25,7 +25,7 @@ export async function runCheck(request: CheckRequest, { timeMs, interrupt }: Che
   const flag = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(programFile('src/cli/check/check-worker.js'), {
     workerData: { request, flag },
-    resourceLimits: { maxOldGenerationSizeMb: Math.max(2_048, Math.floor((totalmem() / MEGABYTE) * 0.75)) },
+    resourceLimits: { maxOldGenerationSizeMb: Math.max(2_048, Math.floor((totalMemory() / MEGABYTE) * 0.75)) },
   }).on('error', () => {})
   let progress: CheckProgress = { operations: 0, doing: 'starting', results: [] }
   worker.on('message', (message: CheckProgress | CheckOutcome) => {
@@ -43,13 +43,9 @@ export async function runCheck(request: CheckRequest, { timeMs, interrupt }: Che
   interrupt.addEventListener('abort', onInterrupt)
   if (interrupt.aborted) onInterrupt()
   try {
-    const outcome = await workerResult<CheckOutcome>(worker, unresponsive.signal, isOutcome)
-    if (outcome === undefined) throw new Error('the thread of the check ended without a result')
-    return why === undefined || outcome.verdict === 'valid' ? outcome : withCause(outcome, why)
-  } catch (error) {
-    if (unresponsive.signal.aborted) return cutShort(progress, why!)
-    if ((error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY') return cutShort(progress, 'memory')
-    throw error
+    const outcome = await outcomeOfJob<CheckOutcome>(worker, { signal: unresponsive.signal, isResult: isOutcome })
+    if (outcome.end !== 'result') return cutShort(progress, outcome.end === 'memory' ? 'memory' : why!)
+    return why === undefined || outcome.result.verdict === 'valid' ? outcome.result : withCause(outcome.result, why)
   } finally {
     clearTimeout(limit)
     interrupt.removeEventListener('abort', onInterrupt)

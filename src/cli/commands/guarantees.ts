@@ -14,7 +14,7 @@ import { isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
 import { count, timeSpan } from '../../base/text/words.ts'
-import { defaultJobs } from '../../campaign/subjects/simulation/options.ts'
+import { defaultJobs } from '../../campaign/subjects/simulation/executors/thread-budget.ts'
 import { INTERRUPTED } from '../../base/interrupted.ts'
 import { type GuaranteeRow, inTableOrder } from '../../campaign/guarantee-row.ts'
 import { measureGuarantees, ROWS_BY_MODE, rowsToRun } from '../../campaign/guarantees.ts'

@@ -1,5 +1,5 @@
 /** `trial run [workload...]`: runs trials with new seeds until a budget is spent. */
-import { availableParallelism } from 'node:os'
+import { wholeProcessors } from '../../base/runtime/machine-limits.ts'
 import type { Command } from 'commander'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { CAMPAIGN_PAGE, keepCampaignPage } from '../../stored/run-folders/campaign-page.ts'
@@ -126,7 +126,7 @@ export function defineRun(command: Command): void {
     )
     .option(
       '--jobs <N>',
-      'worker threads, a number or a percentage of the processors; default: all, or as many real runs as fit',
+      'worker threads, a number or a percentage of the processors; default: as many as processors, memory and trials allow',
     )
     .option('--backend <KIND>', 'simulated, or kafka: real brokers, with 10 trials and one job by default')
     .option('--kafka-home <DIR>', KAFKA_HOME_HELP)
@@ -230,7 +230,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
   const isShort =
     starter === undefined &&
     request.workloads.some(one => supports(one, 'deterministic')) &&
-    isShortCampaign(request, availableParallelism(), process.versions.node)
+    isShortCampaign(request, wholeProcessors(), process.versions.node)
   // Shrinking takes hundreds of executions, so it restores full optimisation.
   const onShrinking = isShort ? optimiseLess() : () => {}
   const surveys = new Map<Workload, CommandSurvey>()

@@ -23,7 +23,10 @@ interface WorkerFlags extends CommonFlags {
 export function defineWorker(command: Command): void {
   command
     .option('--redis <URL>', 'Redis or Valkey with the campaigns, as redis://host:port or rediss://; or TRIAL_REDIS')
-    .option('--jobs <N>', 'trials at a time, a number or a percentage of the processors; default: all')
+    .option(
+      '--jobs <N>',
+      'trials at a time, a number or a percentage of the processors; default: as many as processors and memory allow',
+    )
     .addHelpText('after', `\nExample:\n  ${trialCommand('worker', '--redis', 'redis://queue.internal:6379')}\n`)
     .action((flags: WorkerFlags) => runAction(flags, output => work(flags, output)))
 }

@@ -71,7 +71,11 @@ async function showPlan(
   const replayed = await inspecting(flags, reproduction.workload, output, () =>
     replay({ kind: 'plan', reproduction }, settings, output),
   )
-  const run = replayed.run!
+  const { run } = replayed
+  if (run === undefined) {
+    printReplay(replayed, output)
+    return reporters.deliver(outcomeOfReplay(replayed))
+  }
   const hasPassed = replayed.verdict === 'valid' && replayed.failures.length === 0 && replayed.divergence === undefined
   const showsLog = !hasPassed || output.verbose || until !== undefined || flags.inspectBrk !== undefined
   if (showsLog && flags.quiet !== true && flags.step !== true)

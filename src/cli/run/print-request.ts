@@ -159,7 +159,9 @@ export function settingTexts(request: RunRequest, withDefaults: boolean): readon
     conditions !== undefined && [`conditions ${conditionsText(conditions)}`, false],
     variant !== undefined && [`variant ${variant}`, false],
     shard !== undefined && [`shard ${shard.index + 1} of ${shard.of}`, false],
-    starter === undefined ? [count(jobs, 'worker'), true] : [`the workers of ${starter.shown}`, false],
+    starter === undefined
+      ? [`${request.hasDefaultJobs && jobs > 1 ? 'up to ' : ''}${count(jobs, 'worker')}`, true]
+      : [`the workers of ${starter.shown}`, false],
     ...trialSettings(request),
     ...processSettings(request),
     [`build ${buildId()}, Node ${process.versions.node}`, true],

@@ -72,7 +72,13 @@ const canStayWarm = (workload: Workload): boolean =>
   (supports(workload, 'loaded-modules') && isReloadable(workload) && workload.setup === undefined)
 
 /** The executor for a campaign in a watched process; undefined in any other. */
-export function watchedExecutor({ workloads, jobs, trials, out }: CampaignRequest): Executor | undefined {
+export function watchedExecutor({
+  workloads,
+  jobs,
+  hasDefaultJobs,
+  trials,
+  out,
+}: CampaignRequest): Executor | undefined {
   const run = current
   if (run === undefined) return undefined
   reportWritten(resolve(out))
@@ -84,7 +90,11 @@ export function watchedExecutor({ workloads, jobs, trials, out }: CampaignReques
     // A warm worker has optimised the hot code. As without a user's code, optimising the rest costs more than it saves.
     const isShort = isWarm && isShortCampaign({ trials, jobs }, jobs, process.versions.node)
     if (isShort) optimiseLess()
-    await threadExecutor(Math.min(Math.max(1, jobs), trials), run.pool)(options, host, signal)
+    await threadExecutor(Math.min(Math.max(1, jobs), trials), run.pool, { hasBudget: hasDefaultJobs })(
+      options,
+      host,
+      signal,
+    )
   }
 }
 

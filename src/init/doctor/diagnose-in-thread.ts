@@ -5,8 +5,8 @@
 import { Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { workerResult } from '../../base/worker-result.ts'
-import { loopText, watchForLoop } from '../../campaign/subjects/core/endless-loops.ts'
+import { loopText, watchThread } from '../../campaign/subjects/core/stuck-threads.ts'
+import { outcomeOfJob } from '../../campaign/subjects/core/thread-job.ts'
 import type { Diagnosed } from './diagnose.ts'
 import type { DoctorRequest } from './doctor-worker.ts'
 
@@ -26,17 +26,12 @@ export async function diagnoseInThread(request: DoctorRequest): Promise<Diagnose
     'error',
     () => {},
   )
-  const looping = new AbortController()
-  const stopWatching = watchForLoop(worker.threadId, place => looping.abort(place))
-  try {
-    const diagnosed = await workerResult<Diagnosed>(worker, looping.signal)
-    if (diagnosed === undefined) throw new TrialError('internal', "the service's thread ended without a result")
-    return diagnosed
-  } catch (error) {
-    if (looping.signal.aborted) return ofEndlessLoop(request.name, looping.signal.reason)
-    throw error
-  } finally {
-    stopWatching()
-    await worker.terminate()
-  }
+  const outcome = await outcomeOfJob<Diagnosed>(worker, { watch: watchThread })
+  await worker.terminate()
+  if (outcome.end === 'result') return outcome.result
+  if (outcome.end !== 'stuck')
+    throw new TrialError('config', `${request.name} ran out of memory`, 'it may keep more and more objects')
+  const { loopsAt, reason } = outcome.stuck
+  if (loopsAt !== undefined) return ofEndlessLoop(request.name, loopsAt)
+  throw new TrialError('config', `${request.name}: ${reason}`, 'await only what the simulation provides')
 }

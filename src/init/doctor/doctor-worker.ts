@@ -1,7 +1,7 @@
 /** This is the worker thread that `diagnoseInThread` starts. It examines one simulated service and posts the result. */
 import '../../register.ts'
 import { parentPort, workerData } from 'node:worker_threads'
-import { allowSamples } from '../../campaign/subjects/core/endless-loops.ts'
+import { allowSamples } from '../../campaign/subjects/core/stuck-threads.ts'
 import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
 import { diagnosed } from './diagnose.ts'
 import { examine } from './examine.ts'

@@ -34,7 +34,7 @@ it.each([
   await runCampaign({
     generate: { ...DEFAULT_GENERATE_OPTIONS, workload: 'ids', brokers: 1 },
     configFile: join(configProject(workload, 'for (;;);'), 'trial.config.mjs'),
-    executor: threadExecutor(1, undefined, { maxBusySeconds: 1 }),
+    executor: threadExecutor(1, undefined, { limits: { loopSeconds: 1 } }),
     baseSeed: 'a',
     trials: 5,
     jobs: 1,

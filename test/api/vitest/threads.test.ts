@@ -3,7 +3,7 @@ import { readdirSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
-import { ProcessorShare } from '../../../src/api/vitest/processor-share.ts'
+import { ProcessorShare } from '../../../src/campaign/subjects/simulation/executors/processor-share.ts'
 import { progressPrinter } from '../../../src/api/vitest/test-progress.ts'
 import { whyInTestThread } from '../../../src/api/vitest/test-threads.ts'
 import { defineService, defineWorkload } from '../../../src/index.ts'
@@ -30,9 +30,7 @@ const OWN_MODEL = `linearizabilityChecker({
 })`
 
 /** A copy of a workload runs in the test's thread. */
-const COMPARISON = `let started = 0
-process.on('worker', () => started++)
-const define = checkers => defineService({ ...IDS, generator, checkers })
+const COMPARISON = `const define = checkers => defineService({ ...IDS, generator, checkers })
 const [passing, failing] = [define([{ name: 'unique-ids', concerns: () => true }]), define([${OWN_CHECKER}])]
 const outcomes = []
 for (const jobs of [3, 1, 0]) {
@@ -41,7 +39,7 @@ for (const jobs of [3, 1, 0]) {
   const { wallMs, ...totals } = await run(passing, { seeds: 6 })
   const failure = await run(failing, { seeds: 30, shrinkBudget: 60 }).catch(error => error.message)
   const mistake = await run(define([${OWN_MODEL}]), { seeds: 3 }).catch(error => error.message)
-  outcomes.push({ started, totals, failure: failure.replace(/^  report .*$/m, ''), mistake })
+  outcomes.push({ totals, failure: failure.replace(/^  report .*$/m, ''), mistake })
 }
 console.log(JSON.stringify(outcomes))`
 
@@ -49,15 +47,29 @@ it('verdicts, tokens and the first failure are the same in three threads, in one
   const { stdout, stderr, code } = await runSuite(suiteProject(COMPARISON))
   expect(code, stderr).toBe(0)
   const [three, one, inTest] = JSON.parse(stdout) as object[]
-  // The second and third suite have got the threads of the first.
   expect(three).toMatchObject({
-    started: 3,
     totals: { trials: 6, valid: 6 },
     failure: expect.stringMatching(/^FAIL large-value {2}901 is too large/),
     mistake: expect.stringContaining('it must return a number'),
   })
-  expect({ ...one, started: 3 }).toEqual(three)
-  expect({ ...inTest, started: 3 }).toEqual(three)
+  expect(one).toEqual(three)
+  expect(inTest).toEqual(three)
+})
+
+it('the next suite gets the thread of the last, even if the process was suspended between them', LONG, async () => {
+  const source = `import { spawn } from 'node:child_process'
+    import { once } from 'node:events'
+    let started = 0
+    process.on('worker', () => started++)
+    const run = () => runTrials({ ...SMALL, workload: defineService({ ...IDS, generator }), seeds: 1, jobs: 1 })
+    const suspender = spawn('sh', ['-c', 'read line; kill -STOP $PPID; sleep 2; kill -CONT $PPID'])
+    await run()
+    suspender.stdin.end('\\n')
+    await once(suspender, 'exit')
+    await run()
+    console.log(started)`
+  const { stdout, stderr } = await runSuite(suiteProject(source))
+  expect(stdout, stderr).toBe('1\n')
 })
 
 it('a definition stays as it was, although its options are changed for another one', LONG, async () => {

@@ -1,6 +1,6 @@
 /** Ends a generator that never gives a value, such as an arbitrary whose `filter` rejects everything. */
 import { isInspected } from '../../../src/base/runtime/debugging.ts'
-import { runWithin } from '../../../src/base/runtime/real-timeout.ts'
+import { isTimeout, runWithin } from '../../../src/base/runtime/time-limits.ts'
 import { GeneratorError } from './input-errors.ts'
 
 const GENERATED_WITHIN_MS = 5_000
@@ -14,7 +14,7 @@ function endsInTime(run: () => void): boolean {
     runWithin(GENERATED_WITHIN_MS, run)
     return true
   } catch (error) {
-    if ((error as NodeJS.ErrnoException | undefined)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false
+    if (isTimeout(error)) return false
     throw error
   } finally {
     isLimited = false

@@ -3,7 +3,7 @@ import { AssertionError } from 'node:assert'
 import { stripVTControlCharacters } from 'node:util'
 import { CHECK_FAILED } from '../../../checkers/check-failed.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
-import { runWithin, withinRealTime } from '../../../src/base/runtime/real-timeout.ts'
+import { isTimeout, runWithin, settleWithin } from '../../../src/base/runtime/time-limits.ts'
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { JudgedTrial, UserCheck, UserFinding } from './finished-trial.ts'
@@ -11,7 +11,7 @@ import { ExitCall, withoutExit } from './refuse-exit.ts'
 import { thrownAt } from './thrown-at.ts'
 import { isInspected } from '../../../src/base/runtime/debugging.ts'
 
-/** Longer than any check needs, even on a busy machine. */
+/** Longer than any check needs. */
 const CHECKED_WITHIN_MS = 60_000
 const MAX_FINDINGS = 100_000
 const MAX_DIFF_LINES = 60
@@ -28,9 +28,9 @@ const RETURNED_FALSE: UserFinding = {
 export const runCheck = (name: string, check: UserCheck, trial: JudgedTrial): Promise<readonly UserFinding[]> =>
   findingsOfCall(`the check of workload '${name}'`, () => check(trial))
 
-/** Only the timeout of `vm` can end synchronous code that never returns. */
+/** On a busy machine, `run` may be ended and called again. */
 export const withinCheckTime = <T>(run: () => Promise<T>): Promise<T> =>
-  isInspected() ? run() : withinRealTime(runWithin(CHECKED_WITHIN_MS, run), CHECKED_WITHIN_MS)
+  isInspected() ? run() : settleWithin(CHECKED_WITHIN_MS, runWithin(CHECKED_WITHIN_MS, run))
 
 /**
  * @param subject names the user's function in errors
@@ -46,14 +46,13 @@ export async function findingsOfCall(
   const refuse = (what: string): never => {
     throw new TrialError('config', `${subject} ${what}`, HINT)
   }
-  const findings: UserFinding[] = []
+  let findings: UserFinding[] = []
   let returned: unknown
   try {
-    returned = await withoutExit(() => limit(() => collect(check(), findings)))
+    returned = await withoutExit(() => limit(() => collect(check(), (findings = []))))
   } catch (error) {
     if (isWorded(error)) throw error
-    if (fieldOf(error, 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
-      refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
+    if (isTimeout(error)) refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
     const place = thrownAt(error)
     const what = error instanceof ExitCall ? `called ${error.message}` : `threw ${String(error)}`
     if (!isFailedAssertion(error)) return refuse(`${what}${place === undefined ? '' : ` at ${place}`}`)

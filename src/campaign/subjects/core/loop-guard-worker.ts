@@ -1,7 +1,7 @@
 /** The thread of `guardThread`. Nothing can end a loop in another thread, so it names the loop and ends the process. */
 import { writeSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
-import { loopText, watchForLoop } from './endless-loops.ts'
+import { type Stuck, watchThread } from './stuck-threads.ts'
 import type { GuardedThread } from './loop-guard.ts'
 
 const LOOK_EVERY_MS = 1_000
@@ -12,16 +12,16 @@ let trial = ''
 let seen = -1
 let stopWatching: (() => void) | undefined
 
-function endProcess(place: string): void {
+function endProcess({ reason }: Stuck): void {
   // `process.stderr` of a worker writes through the thread that loops.
-  writeSync(STDERR, `error: ${trial}: your code ${loopText(place)}. Only the end of this process can stop it.\n`)
+  writeSync(STDERR, `error: ${trial}: ${reason}. Only the end of this process can stop it.\n`)
   process.kill(process.pid, 'SIGKILL')
 }
 
 parentPort!.on('message', (begun: string) => void (trial = begun))
 setInterval(() => {
   const count = Atomics.load(beats, 0)
-  if (count === seen) return void (stopWatching ??= watchForLoop(id, endProcess))
+  if (count === seen) return void (stopWatching ??= watchThread(id, endProcess, { hangSeconds: Infinity }))
   seen = count
   stopWatching?.()
   stopWatching = undefined

@@ -5,7 +5,7 @@
 import { threadId, Worker } from 'node:worker_threads'
 import { isInspected } from '../../../base/runtime/debugging.ts'
 import { IS_COMPILED, programFile } from '../../../base/package-folder.ts'
-import { allowSamples } from './endless-loops.ts'
+import { allowSamples } from './stuck-threads.ts'
 
 const BEAT_EVERY_MS = 250
 

@@ -205,6 +205,11 @@ export class Scheduler<Case> {
     this.repeatsAfter = cases
   }
 
+  /** True if all cases before this one are settled, and have not ended the subject. Its result is then wanted. */
+  isNext(taken: Case): boolean {
+    return this.open.keys().next().value === taken && !this.isStopped
+  }
+
   /** True if each case that was taken is settled. */
   get isIdle(): boolean {
     return this.open.size === 0
@@ -243,7 +248,8 @@ export class Scheduler<Case> {
     return [...this.found].filter(counts).length >= this.maxFailures
   }
 
-  private get left(): number {
+  /** The number of cases that are yet to be taken. */
+  get left(): number {
     return this.queue.length + (this.series === undefined ? 0 : Math.max(0, this.series.end - this.series.next))
   }
 

@@ -3,7 +3,7 @@
  * waits. The experiments of one thread are its share. Only a valid result of a thread counts. After any other outcome
  * the experiments return to the queue, so the main thread finds and confirms each failure.
  */
-import { availableParallelism } from 'node:os'
+import { wholeProcessors } from '../../../base/runtime/machine-limits.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { NetworkChoice } from '../../../service/hosting/process/network/choose-network.ts'
@@ -33,7 +33,7 @@ export function concurrentRuns(
   { kind, reachesServers }: Pick<NetworkChoice, 'kind' | 'reachesServers'>,
   usage: ResourceUsage | undefined,
 ): number {
-  const unmeasured = Math.min(jobs ?? availableParallelism(), MAX_UNMEASURED_RUNS)
+  const unmeasured = Math.min(jobs ?? wholeProcessors(), MAX_UNMEASURED_RUNS)
   if (jobs !== undefined) return unmeasured
   // All runs feed the same ids, so they would disturb each other in a server of the user.
   if (reachesServers === true) return 1

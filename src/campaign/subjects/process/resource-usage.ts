@@ -2,9 +2,9 @@
  * Measures how much processor time and memory the runs of a sweep of real processes use, and derives how many runs fit
  * on this machine at once.
  */
-import { readFileSync } from 'node:fs'
-import { availableParallelism, cpus } from 'node:os'
+import { cpus } from 'node:os'
 import { ownUse } from '../../../backend/processes/process-table.ts'
+import { freeMemory, usableProcessors } from '../../../base/runtime/machine-limits.ts'
 import type { Millis } from '../../../base/time.ts'
 
 /**
@@ -52,25 +52,15 @@ export class ResourceMeter {
     // Memory is only measured while there is a single run.
     if (workerMs === 0) {
       this.bytesPerRun = Math.max(this.bytesPerRun, own.bytes)
-      this.freeBytes = Math.min(this.freeBytes, process.availableMemory())
+      this.freeBytes = Math.min(this.freeBytes, freeMemory())
     }
     const wallMs = at - first.at
     const usedMs = own.processorMs - first.own.processorMs
     return {
       processorsPerRun: usedMs / (wallMs + workerMs),
-      processors: Math.min(availableParallelism(), containerQuota(), (usedMs + idleMs - first.idleMs) / wallMs),
+      processors: Math.min(usableProcessors(), (usedMs + idleMs - first.idleMs) / wallMs),
       bytesPerRun: this.bytesPerRun,
       freeBytes: this.freeBytes,
     }
-  }
-}
-
-/** Reads the container's processor quota. Node 20 ignores it, and counts all processors of the host. */
-function containerQuota(): number {
-  try {
-    const [quota, period] = readFileSync('/sys/fs/cgroup/cpu.max', 'latin1').split(' ')
-    return Number(quota) / Number(period) || Infinity
-  } catch {
-    return Infinity
   }
 }

@@ -8,6 +8,7 @@ import { BUILT_IN_WORKLOADS } from '../../../../workloads/index.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { inRegionOf } from '../../../../workloads/user/globals/trial-zone.ts'
 import { sourceStack } from '../../../base/runtime/source-stack.ts'
+import { without } from '../../../base/without.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { WorkerOptions } from './options.ts'
 import { type CampaignJob, type TrialSummary, summaryOf, withoutResult } from '../trial-summary.ts'
@@ -89,7 +90,17 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
     begun = { origin }
     host.onOrigin?.(origin)
   }
-  const context = { ...given, host: { ...host, onOrigin } }
+  let failed: TrialSummary | undefined
+  const keeping: TrialHost = {
+    ...host,
+    onOrigin,
+    onVerdict: summary => {
+      failed = summary
+      host.onVerdict?.(summary)
+    },
+    onFailure: summary => host.onFailure((failed = summary)),
+  }
+  const context = { ...given, host: keeping }
   // The baseline comes before the trial's plan. If its thread is lost there, the seed stands for a random plan.
   if (options.kafka === undefined) host.onOrigin?.(originOf(job, options, workload))
   const stages = new TrialStages(context)
@@ -100,7 +111,11 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
     if (trial === undefined) return { ...withoutResult(job, performance.now() - started), isAbandoned: true }
     return { ...job, ...summaryOf(trial.result, performance.now() - started), ...trial.more }
   } catch (error) {
-    return withLength({ ...withoutResult(job, performance.now() - started), ...begun, ...reasonOf(error) })
+    const why = reasonOf(error)
+    if (failed === undefined)
+      return withLength({ ...withoutResult(job, performance.now() - started), ...begun, ...why })
+    const detail = why.crash === undefined ? '' : `: ${why.crash.split('\n')[0]}`
+    return withLength({ ...without(failed, ['early']), unexplained: { why: why.reason + detail } })
   }
 }
 

@@ -1,5 +1,4 @@
 /** The options of simulated trials: what their subject needs, and the part that its workers get. */
-import { availableParallelism } from 'node:os'
 import type { TestCase } from '../../../../reports/report-model.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import type { ReportOptions } from '../../../replay/run-store/report-failure.ts'
@@ -92,6 +91,8 @@ export interface SimulatedOptions extends WorkerOptions {
   /** Learns where the schedules end, also from the trials that lie after them and so reach no `onResult`. */
   readonly length?: CampaignLength | undefined
   readonly jobs: number
+  /** True: `jobs` is only the most, and the budget decides (thread-budget.ts). */
+  readonly hasDefaultJobs?: boolean
   /** Returns false while the trials so far prove too little: the campaign then continues after its time. */
   readonly enough?: (totals: CampaignTotals) => boolean
   /** Threads to use and to keep running; absent: the campaign starts threads and ends them. */
@@ -110,6 +111,8 @@ export interface SimulatedOptions extends WorkerOptions {
     readonly best: readonly Recipe[]
     readonly totals: Readonly<Record<string, CampaignTotals>>
   }
+  /** Called with the first failing trial for a reason, before its cause is looked for. `onFound` gets it, too. */
+  readonly onVerdict?: (summary: TrialSummary) => void
   /** Called with a failing trial that equals no earlier one, before it is shrunk. */
   readonly onFound?: (summary: TrialSummary) => void
   /** Called if the campaign ends early, because its service fails even without faults. */
@@ -133,11 +136,6 @@ export interface EarlierTrial extends Pick<
   readonly clusterBug?: object
   /** The reason of its failure, as `reasonOf` names it, if the failure was shrunk and reported. */
   readonly reason?: string
-}
-
-/** Default of `--jobs`, the number of worker threads: one for each processor. */
-export function defaultJobs(): number {
-  return Math.max(1, availableParallelism())
 }
 
 /** The part of the options that workers need, as plain data. */

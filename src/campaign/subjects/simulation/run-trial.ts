@@ -25,6 +25,7 @@ export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcom
 
   // An experiment runs with each of its inputs until one fails, and gets a second try if its fault does not fire.
   const own = await runInputs(scheduled, trial.context, runOnce)
+  if (own?.failed !== undefined) trial.record(own) // from here on, nothing can change or lose the verdict
   // Then come the trial's share of the probes, and faults at the writes that the service has made after an error.
   // A violation there is a failure, or a risk if it needs something that the definition does not state.
   const run = own && probes ? await probes.runAfter(own, runOnce) : own

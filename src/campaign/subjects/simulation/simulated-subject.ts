@@ -23,6 +23,9 @@ import { LearningSearch } from './search/learning-search.ts'
 export const MIN_TRIALS_BEFORE_MINOR = 20
 export const isMinor = (anomaly: string | undefined): boolean => anomaly === 'skipped-by-new-group'
 
+/** Few schedules are shorter. The first result tells the length, and how much memory the service needs. */
+const TRIALS_OF_A_SCHEDULE = 20
+
 /** Runs a campaign that has no other subject. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignTotals> {
   const subject = new SimulatedSubject(options)
@@ -42,6 +45,8 @@ export class SimulatedSubject implements Subject<number> {
   private readonly finished: ReadonlyMap<number, EarlierTrial>
   /** Trials that have yet to be settled or shrunk, by index. */
   private readonly unfinished = new Map<number, { isWanted?: boolean; result?: TrialSummary }>()
+  /** The failures whose causes are still being looked for, by index. */
+  private readonly untold = new Map<number, TrialSummary>()
   private readonly postponed = new PostponedFailures(result => this.passOn(result))
   /** The number of failing trials by their anomaly. */
   private readonly failing = new Map<string, number>()
@@ -74,8 +79,16 @@ export class SimulatedSubject implements Subject<number> {
     let latest = Promise.resolve<CampaignJob | undefined>(undefined)
     const host: CampaignHost = {
       nextJob: () => (latest = latest.then(() => this.nextJob())),
+      remaining: () => ({
+        trials: scheduler.left === Infinity && options.length !== undefined ? TRIALS_OF_A_SCHEDULE : scheduler.left,
+        ms: scheduler.deadline - Date.now(),
+      }),
       isStopped: () => scheduler.isStopped,
       isTimeUp: () => scheduler.isTimeUp,
+      onVerdict: summary => {
+        this.untold.set(summary.index, summary)
+        this.tellVerdict()
+      },
       onFailure: async summary =>
         this.postponed.isRunning(summary.index) || new Promise(resolve => this.settle(summary, resolve)),
       onShrinking: (job, executions) => options.onShrinking?.(job, executions),
@@ -172,15 +185,29 @@ export class SimulatedSubject implements Subject<number> {
   /** A failure is settled before it is shrunk, so that later trials need not wait for that. */
   private settle(summary: TrialSummary, mayShrink?: (isNew: boolean) => void): void {
     const { index } = summary
+    this.untold.delete(index)
     this.unfinished.set(index, mayShrink === undefined ? { result: summary } : {})
     this.scheduler.settle(index, isWanted => {
       this.unfinished.get(index)!.isWanted = isWanted
       const isNew = isWanted && this.count(summary)
+      // A trial that has ended before it could ask does not know that its failure is a repetition.
+      if (!isNew && summary.unexplained) this.unfinished.get(index)!.result = { ...summary, isRepeated: true }
       if (isNew && mayShrink !== undefined) this.options.onFound?.(summary)
       mayShrink?.(isNew && !this.postpone(summary))
       this.postponed.expire(index + 1)
       this.deliver(index)
     })
+    this.tellVerdict()
+  }
+
+  /** A failure whose cause decides whether it is new has to wait for that. Any other is told at once. */
+  private tellVerdict(): void {
+    for (const [index, summary] of this.untold) {
+      if (!this.scheduler.isNext(index)) continue
+      this.untold.delete(index)
+      const { workload, failure } = summary
+      if (failure && this.scheduler.isNew(reasonOf(workload, failure.finding))) this.options.onVerdict?.(summary)
+    }
   }
 
   /** @returns false if the campaign merges failures, and already has an equal one */
@@ -273,8 +300,9 @@ export class SimulatedSubject implements Subject<number> {
   }
 }
 
-function executorOf({ ownWorkloads, jobs, trials, pool }: SimulatedOptions): Executor {
+function executorOf({ ownWorkloads, jobs, hasDefaultJobs, kafka, trials, pool }: SimulatedOptions): Executor {
   // Code that runs from source (our own tests) has no compiled worker, and no worker finds own workloads by name.
   if (ownWorkloads !== undefined || !IS_COMPILED) return inProcessExecutor(ownWorkloads)
-  return threadExecutor(Math.min(Math.max(1, jobs), trials), pool)
+  // Trials on real brokers mostly wait, and have a default of their own.
+  return threadExecutor(Math.min(Math.max(1, jobs), trials), pool, { hasBudget: hasDefaultJobs && kafka === undefined })
 }

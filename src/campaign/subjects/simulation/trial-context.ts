@@ -15,6 +15,8 @@ import type { SimulatedService } from '../../../../workloads/kinds.ts'
 
 /** Callbacks from a running trial to its campaign. */
 export interface TrialHost {
+  /** Called with a failure before any further run, so that the trial keeps it whatever happens afterwards. */
+  readonly onVerdict?: (summary: TrialSummary) => void
   /** Called before a failure is shrunk. Returns false when it equals an earlier failure, and so need not be shrunk. */
   readonly onFailure: (summary: TrialSummary) => Promise<boolean>
   /** Called before each execution of a smaller plan, with the number of executions including this one. */

@@ -34,7 +34,7 @@ import { differenceOf, runsTwice } from './nondeterminism.ts'
 import { type Scheduled, scheduledRun } from './scheduled-run.ts'
 import { hasSweep } from './sweep-trials.ts'
 import { type CheckedRun, type InvalidOutcome, type TrialRun, type TrialContext } from './trial-context.ts'
-import { followUpFields, summaryOfOutcome } from './trial-outcome.ts'
+import { followUpFields, outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 import { isService } from '../../../config/workload-kind.ts'
 
 export class TrialStages {
@@ -112,9 +112,15 @@ export class TrialStages {
     return { ...run, plan, result, origin, summary, failed, notTried }
   }
 
+  /** Tells the campaign of a failure before any further run. */
+  record(run: CheckedRun): void {
+    this.context.host.onVerdict?.(summaryOfOutcome(outcomeOf(run), this.context))
+  }
+
   /** Tells the campaign of the failure, and waits to hear whether an earlier trial has had an equal one. */
   async announce(run: CheckedRun, scheduled: Scheduled): Promise<InvalidOutcome> {
     const failure = unshrunk(run.failed!)
+    this.record(run)
     const { early, ...known } = await earlyFindings(run, scheduled, this.context)
     const found: InvalidOutcome = { kind: 'invalid', run, failure, isRepeated: false, ...known }
     const isNew = await this.context.host.onFailure({

@@ -13,7 +13,7 @@ import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
 import { callingStack, pathBelow, userPlace } from '../../../../../workloads/user/scripts/user-place.ts'
 import type { Workload } from '../../../../../workloads/contract.ts'
 import type { PortableService } from '../../../../service/hosting/workload/portable-service.ts'
-import { allowSamples } from '../../core/endless-loops.ts'
+import { allowSamples, noteStartOfJob } from '../../core/stuck-threads.ts'
 import { callBlocking, type CallLine } from './blocking-calls.ts'
 import type { SeedOrigin } from '../../../../stored/seeds/seed-origin.ts'
 
@@ -42,6 +42,8 @@ export type ToWorker =
   | 'reload'
 export type FromWorker =
   | 'ready'
+  /** A failure, before its cause is looked for. */
+  | { readonly verdict: TrialSummary }
   /** A failure before it is shrunk. The worker waits for `mayShrink`. */
   | { readonly failed: TrialSummary }
   /** Number of executions of smaller plans so far, while the failure is being shrunk. */
@@ -65,6 +67,7 @@ let decide: ((mayShrink: boolean) => void) | undefined
 const send = (message: FromWorker): void => parentPort?.postMessage(message)
 
 const host: TrialHost = {
+  onVerdict: verdict => send({ verdict }),
   onFailure: failed =>
     new Promise(resolve => {
       decide = resolve
@@ -96,7 +99,10 @@ async function handle(message: ToWorker): Promise<void> {
     const result = Promise.resolve(message.probe).then(runProbe)
     return parentPort?.postMessage(await result.catch(() => null))
   }
-  if ('job' in message) return send({ result: await run!(message.job) })
+  if ('job' in message) {
+    noteStartOfJob()
+    return send({ result: await run!(message.job) })
+  }
   onProgress = () => void Atomics.add(message.progress, 0, 1)
   setVariables(message.variables)
   line?.port.close()

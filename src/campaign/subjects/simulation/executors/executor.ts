@@ -5,9 +5,18 @@ import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
 /** Runs the jobs of `host` until there are none. Rejects when it cannot be set up. `signal` also stops shrinking. */
 export type Executor = (options: WorkerOptions, host: CampaignHost, signal?: AbortSignal) => Promise<void>
 
+/** Either may be Infinity. */
+export interface RemainingWork {
+  readonly trials: number
+  readonly ms: number
+}
+
 export interface CampaignHost {
+  readonly remaining?: () => RemainingWork
   /** May wait for trials that are still running. */
   readonly nextJob: () => Promise<CampaignJob | undefined>
+  /** As in `TrialHost`. */
+  readonly onVerdict?: (summary: TrialSummary) => void
   /** Called with a failing trial before it is shrunk. Waits for all earlier trials. False: it need not be shrunk. */
   readonly onFailure: (summary: TrialSummary) => Promise<boolean>
   readonly onShrinking: (job: CampaignJob, executions: number) => void

@@ -85,7 +85,8 @@ function report(key: string, use: () => FileUse): void {
 }
 
 export function reportRead(path: string, aspect: Aspect, isRetained = false): void {
-  if (path.startsWith(DIST)) return
+  // The harness asks the kernel for times and limits.
+  if (path.startsWith(DIST) || /^\/(?:proc|sys)\//.test(path)) return
   report(`${aspect} ${isRetained} ${path}`, () => ({ path, aspect, isRetained, state: stateOf(path, aspect) }))
 }
 

@@ -13,6 +13,7 @@ export function inProcessExecutor(
     const { createTrialRunner } = await import('../campaign-trial.ts')
     let job = await host.nextJob()
     const run = await createTrialRunner(options, ownWorkloads, {
+      onVerdict: summary => host.onVerdict?.(summary),
       onFailure: host.onFailure,
       onExecution: executions => host.onShrinking(job!, executions),
       onShrunk: summary => host.onShrunk?.(summary),

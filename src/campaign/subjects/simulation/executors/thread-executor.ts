@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Worker } from 'node:worker_threads'
 import { isInspected } from '../../../../base/runtime/debugging.ts'
 import { sourceStack } from '../../../../base/runtime/source-stack.ts'
+import { without } from '../../../../base/without.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import type { WorkerOptions } from '../options.ts'
 import { type CampaignJob, type TrialSummary, withoutResult } from '../../trial-summary.ts'
@@ -17,9 +18,12 @@ import { WorkerPool } from './worker-pool.ts'
 import { coded } from '../../../../../checkers/verdict.ts'
 import { findWorkload } from '../../../../../workloads/index.ts'
 import type { ClosureCall, SharedService } from '../../../../service/hosting/workload/portable-service.ts'
-import { loopText, watchForLoop } from '../../core/endless-loops.ts'
+import { type Stuck, type StuckLimits, watchThread } from '../../core/stuck-threads.ts'
 import { serveCalls } from './blocking-calls.ts'
 import { Progress } from './progress.ts'
+import { RunningAlone } from './running-alone.ts'
+import { ThreadBudget } from './thread-budget.ts'
+import { ProcessorShare } from './processor-share.ts'
 
 interface JobLoop extends ThreadOptions {
   readonly pool: WorkerPool
@@ -27,6 +31,7 @@ interface JobLoop extends ThreadOptions {
   readonly place: number
   readonly options: WorkerOptions
   readonly host: CampaignHost
+  readonly budget: ThreadBudget | undefined
   /** Shared with the workers: see `ToWorker`. */
   readonly interrupted: Int32Array
   /** Is aborted when one worker has got no further job. */
@@ -37,14 +42,8 @@ interface JobLoop extends ThreadOptions {
 type Loss = Pick<TrialSummary, 'reason' | 'reasonCode' | 'crash' | 'mistake' | 'endsCampaign'>
 
 /**
- * When virtual time has not advanced for this long, the trial hangs and is stopped together with its worker. The total
- * duration of a trial has no limit, because a busy machine may slow it down. Virtual time is also paused while the
- * history is checked, so a trial that ran for longer than this may be checked for as long as it ran.
- */
-const HANGS_AFTER_MS = 90_000
-/**
- * The same limit after an interrupt. Virtual time is also paused while a failure is checked, so `look` adds four
- * times the duration of the slowest trial to this limit and to MAX_INTERRUPTED_MS.
+ * After an interrupt, a trial is stopped when virtual time stands still for this long. It also does while a failure is
+ * checked, so `look` adds four times the duration of the slowest trial to this limit and to MAX_INTERRUPTED_MS.
  */
 const INTERRUPTED_MS = 1_000
 /** After an interrupt a trial is stopped after this time even if virtual time advances. */
@@ -57,13 +56,15 @@ const OUT_OF_MEMORY =
   'its thread ran out of memory: the tested code may keep more and more objects. If it needs that many, raise the ' +
   'limit with NODE_OPTIONS=--max-old-space-size=MB'
 
+/** The campaigns of a process share it, because they share the process's count of processor time. */
+const ALONE = new RunningAlone()
+
 export interface ThreadOptions {
   /** A service that the workers cannot find by its name. */
   readonly service?: SharedService | undefined
-  /** How many of the threads may run now, at least 1. */
-  readonly allowed?: () => number
-  /** After this much processor time at one virtual instant, a process of the user is in an endless loop. */
-  readonly maxBusySeconds?: number
+  /** True: the number of threads is only the most, and `ThreadBudget` decides. */
+  readonly hasBudget?: boolean | undefined
+  readonly limits?: Partial<StuckLimits>
 }
 
 /** `kept`: threads to use and to keep running; absent: the executor starts threads and ends them. */
@@ -74,12 +75,16 @@ export function threadExecutor(threads: number, kept?: WorkerPool, more: ThreadO
     const interrupt = (): void => void Atomics.store(interrupted, 0, 1)
     let hasFailed = false
     const host = { ...given, nextJob: () => (hasFailed ? Promise.resolve(undefined) : given.nextJob()) }
+    const remaining = host.remaining ?? (() => ({ trials: Infinity, ms: Infinity }))
+    const budget = more.hasBudget === true ? new ThreadBudget(threads, pool.size, remaining) : undefined
+    // Other campaigns leave room for one whose number of threads is fixed, too.
+    const share = budget ?? (host.remaining && new ProcessorShare())
     const ending = new AbortController()
     setMaxListeners(threads, ending.signal)
     const runAt = (place: number): Promise<void> =>
       new Promise<void>((resolve, reject) =>
         new WorkerLoop(
-          { ...more, pool, place, options, host, interrupted, ending: ending.signal },
+          { ...more, pool, place, options, host, budget, interrupted, ending: ending.signal },
           resolve,
           reject,
         ).launch(),
@@ -96,6 +101,7 @@ export function threadExecutor(threads: number, kept?: WorkerPool, more: ThreadO
       await Promise.allSettled(loops)
       throw error
     } finally {
+      share?.end()
       signal?.removeEventListener('abort', interrupt)
       if (kept === undefined) await pool.close()
     }
@@ -110,6 +116,14 @@ class WorkerLoop {
   private job: CampaignJob | undefined
   /** The failure of the current job, while it is being shrunk and reported. */
   private failed: TrialSummary | undefined
+  /** The worker makes traced runs for the cause or the report of `failed`. */
+  private isTracing = false
+  /** The campaign's response to the failure of the current job. A second run of the job gets the same. */
+  private mayShrink: Promise<boolean> | undefined
+  /** The job that the next worker runs again. */
+  private repeated: CampaignJob | undefined
+  /** Another thread has worked while this one was sampled. */
+  private hasHadCompany = false
   /** The result of the current job, while its probe runs. */
   private beforeProbe: TrialSummary | undefined
   private begun: Pick<TrialSummary, 'origin'> = {}
@@ -128,10 +142,15 @@ class WorkerLoop {
     this.reject = reject
   }
 
+  get isWorking(): boolean {
+    return !this.progress.isWaiting && (this.job ?? this.repeated) !== undefined
+  }
+
   launch(): void {
     const { pool, place, options, interrupted, service } = this.loop
-    if (this.isSurplus) return void this.pause().catch(this.reject)
+    if (this.isSurplus && this.repeated === undefined) return void this.pause().catch(this.reject)
     this.job = undefined
+    ALONE.threads.add(this)
     this.progress = new Progress()
     this.watchdog = setInterval(this.look, LOOK_EVERY_MS)
     this.worker = pool.at(place)
@@ -149,11 +168,11 @@ class WorkerLoop {
 
   /** At the end every worker stays until it gets no job, because its last trial may have postponed one. */
   private get isSurplus(): boolean {
-    const { place, allowed, ending } = this.loop
-    return !ending.aborted && place >= (allowed?.() ?? Infinity)
+    const { place, budget, ending } = this.loop
+    return !ending.aborted && place >= (budget?.threads ?? Infinity)
   }
 
-  /** Gives up the thread and its memory while other campaigns need the processor. */
+  /** Gives up the thread and its memory while the budget has no room for it. */
   private async pause(): Promise<void> {
     const { ending } = this.loop
     await this.discard()
@@ -169,23 +188,33 @@ class WorkerLoop {
     else if ('exit' in message) this.exitCall = message.exit
     else if ('beforeProbe' in message) this.beforeProbe = message.beforeProbe
     else if ('origin' in message) this.begun = message
-    else if ('shrunk' in message) {
-      this.failed = message.shrunk
+    else if ('verdict' in message) {
+      this.keep(message.verdict, true)
+      host.onVerdict?.(message.verdict)
+    } else if ('shrunk' in message) {
+      this.keep(message.shrunk, true)
       host.onShrunk?.(message.shrunk)
     } else if ('failed' in message) {
-      this.failed = message.failed
+      this.keep(message.failed, false)
       // After an interrupt, the shrinker needs a few more runs to confirm the smallest plan so far.
       this.slowestMs = Math.max(this.slowestMs, message.failed.wallMs)
-      this.beforeProbe = undefined
       // The worker may be replaced before the response comes.
       const { worker, progress } = this
-      progress.waitsFor(host.onFailure(message.failed)).then(mayShrink => this.send({ mayShrink }, worker), this.fail)
+      this.mayShrink ??= host.onFailure(message.failed)
+      progress.waitsFor(this.mayShrink).then(mayShrink => this.send({ mayShrink }, worker), this.fail)
     } else {
       const { result } = message
       if ((result.failure ?? result.clusterBug) === undefined) this.slowestMs = Math.max(this.slowestMs, result.wallMs)
+      this.loop.budget?.onResult(this.loop.place)
       host.onResult(result)
       this.sendNextJob()
     }
+  }
+
+  private keep(failed: TrialSummary, isTracing: boolean): void {
+    this.failed = failed
+    this.isTracing = isTracing
+    this.beforeProbe = undefined
   }
 
   private readonly onError = (error: Error): void => {
@@ -204,13 +233,31 @@ class WorkerLoop {
     else this.giveUp({ ...coded('trial-error', message), mistake: { message, hint } })
   }
 
-  private readonly onLoop = (place: string): void => {
-    const reason = `your code ${loopText(place, this.loop.maxBusySeconds)}`
-    this.giveUp({ ...coded('client-stuck', reason), endsCampaign: true })
+  private readonly onStuck = ({ reason, loopsAt, isExact }: Stuck): void => {
+    const loss = { ...coded('client-stuck', reason), ...(loopsAt !== undefined && { endsCampaign: true as const }) }
+    if (isExact || !this.hasHadCompany) this.giveUp(loss)
+    else this.repeatAlone(loss).catch(this.fail)
+  }
+
+  private async repeatAlone(loss: Loss): Promise<void> {
+    const { host, interrupted } = this.loop
+    const job = this.job!
+    this.leave()
+    await this.discard()
+    await ALONE.inTurn(this, job.index, () => {
+      const isInterrupted = Atomics.load(interrupted, 0) === 1
+      if (!isInterrupted && (host.isStopped?.() !== true || this.mayShrink !== undefined)) this.repeated = job
+      else {
+        ALONE.endTurn(this)
+        if (!isInterrupted || this.failed !== undefined) host.onResult(this.lostTrial(loss))
+      }
+      this.launch()
+    })
   }
 
   private readonly fail = (error: unknown): void => {
     this.leave()
+    ALONE.endTurn(this)
     void this.discard().then(() => this.reject(error), this.reject)
   }
 
@@ -224,25 +271,31 @@ class WorkerLoop {
     if (isSoonOver) return
     // The trial gets no result, unless it has failed.
     this.leave()
+    ALONE.endTurn(this)
     if (this.failed !== undefined) this.loop.host.onResult(this.beforeProbe ?? this.failed)
     void this.discard().then(this.resolve, this.reject)
   }
 
   private lookForHang(stillMs: number): void {
     if (this.job === undefined || stillMs < SAMPLED_AFTER_MS || isInspected()) return this.endSampling()
-    this.stopSampling ??= watchForLoop(this.worker.threadId, this.onLoop, this.loop.maxBusySeconds)
-    if (stillMs < Math.max(HANGS_AFTER_MS, this.progress.ranMs)) return
-    const reason = `virtual time has not advanced for ${Math.floor(stillMs / 1000)} s`
-    this.giveUp(coded('client-stuck', `${reason}: does a function of the definition never return?`))
+    if (this.stopSampling === undefined) this.hasHadCompany = false
+    this.hasHadCompany ||= !ALONE.isAlone(this)
+    this.stopSampling ??= watchThread(this.worker.threadId, this.onStuck, this.loop.limits)
   }
 
   private sendNextJob(): void {
-    this.failed = this.beforeProbe = this.job = undefined
+    const { repeated } = this
+    this.repeated = undefined
+    if (repeated !== undefined) return this.begin(repeated)
+    ALONE.endTurn(this)
+    this.failed = this.beforeProbe = this.job = this.mayShrink = undefined
     if (this.isSurplus) {
       this.leave()
       return this.launch()
     }
-    this.loop.host.nextJob().then(job => this.begin(job), this.fail)
+    ALONE.untilFree()
+      .then(this.loop.host.nextJob)
+      .then(job => this.begin(job), this.fail)
   }
 
   private begin(job: CampaignJob | undefined): void {
@@ -259,14 +312,21 @@ class WorkerLoop {
 
   private giveUp(loss: Loss): void {
     this.leave()
-    this.loop.host.onResult(
-      this.beforeProbe ?? this.failed ?? { ...withoutResult(this.job!, 0), ...this.begun, ...loss },
-    )
+    ALONE.endTurn(this)
+    this.loop.host.onResult(this.lostTrial(loss))
     this.failed = undefined
     void this.discard().then(() => this.launch(), this.reject)
   }
 
+  private lostTrial(loss: Loss): TrialSummary {
+    const { beforeProbe, failed, isTracing } = this
+    if (failed === undefined) return beforeProbe ?? { ...withoutResult(this.job!, 0), ...this.begun, ...loss }
+    const unexplained = { why: loss.reason!, isUntraceable: isTracing && beforeProbe === undefined }
+    return { ...without(beforeProbe ?? failed, ['early']), unexplained }
+  }
+
   private leave(): void {
+    ALONE.threads.delete(this)
     clearInterval(this.watchdog)
     this.worker.off('message', this.onMessage)
     this.worker.off('error', this.onError)

@@ -22,6 +22,11 @@ export class WorkerPool {
     return (this.places[place] ??= this.start(place))
   }
 
+  /** The number of threads that run. */
+  get size(): number {
+    return this.places.filter(worker => worker !== undefined).length
+  }
+
   private start(place: number): Worker {
     const worker = new Worker(SCRIPT, { resourceLimits })
     // A thread that dies between two campaigns has nobody to tell, and is replaced.

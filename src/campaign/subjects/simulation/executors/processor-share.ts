@@ -1,11 +1,12 @@
 /**
- * Divides the processors among the suites that run on this machine at the same time. A test runner gives each test
- * file a process of its own, so every suite keeps touching a file in a common folder, and counts the files of others.
+ * Divides the processors among the campaigns that run on this machine at the same time. A test runner gives each test
+ * file a process of its own, so every campaign keeps touching a file in a common folder, and counts the files of others.
  */
 import { randomUUID } from 'node:crypto'
 import { lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
-import { availableParallelism, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { wholeProcessors } from '../../../../base/runtime/machine-limits.ts'
 
 const RENEW_EVERY_MS = 500
 /** An older file belongs to a process that was killed. */
@@ -15,14 +16,15 @@ const SUITE_FILE = /^[\da-f-]{36}\.suite$/
 const commonFolder = (): string => join(tmpdir(), `kafka-trial-suites-${process.getuid?.() ?? 'own'}`)
 
 export class ProcessorShare {
-  /** The number of threads that this suite may use now. */
+  /** The number of threads that this campaign may use now. */
   threads: number
+  campaigns = 1
   private readonly folder: string
   private readonly processors: number
   private readonly name = `${randomUUID()}.suite`
   private readonly timer = setInterval(() => this.renew(), RENEW_EVERY_MS).unref()
 
-  constructor(folder = commonFolder(), processors = availableParallelism()) {
+  constructor(folder = commonFolder(), processors = wholeProcessors()) {
     this.folder = folder
     this.threads = this.processors = processors
     this.renew()
@@ -31,6 +33,7 @@ export class ProcessorShare {
   renew(): void {
     try {
       const suites = this.register()
+      this.campaigns = suites.length
       const remainder = suites.indexOf(this.name) < this.processors % suites.length ? 1 : 0
       this.threads = Math.max(1, Math.floor(this.processors / suites.length) + remainder)
     } catch {
