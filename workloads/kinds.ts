@@ -144,6 +144,8 @@ export interface ServiceMembers extends UserMembers, Supervised {
   readonly setup?: { readonly output: readonly string[]; allow(switches: Switches): void }
   /** Sentences on what has changed outside the user's code since the plan with these operations was made. */
   differences(operations: readonly PlanOperation[]): readonly string[]
+  /** The error of one of its `stores`, such as a refused statement. The store responds no more, so the run must end. */
+  storeFailure(): Error | undefined
   /** Called after each trial, also after one that has thrown an error. */
   ended(): void
 }

@@ -102,7 +102,7 @@ export async function runMigrationProgram(
     )
     starts?.(process)
   })
-  await simulation.runAsync(LONGEST_US, () => end !== undefined)
+  await simulation.runAsync(LONGEST_US, () => end !== undefined || store.failure?.() !== undefined)
   for (const { node, error } of simulation.crashes) if (node === POSTGRES.host) throw databaseFailure(error)
   if (end === CLEAN_EXIT) return
   if (wasExhausted) throw new TrialError('config', `the migration ${name} could not finish`, TOO_MANY_SESSIONS)

@@ -103,7 +103,10 @@ export abstract class LiveSimulation {
     const end = this.now + limitMs * 1_000
     for (;;) {
       if (this.failure !== undefined) throw this.failure.error
-      const crash = this.trial.simulation.crashes.find(({ node }) => node === asService(this.trial.workload)?.database)
+      const service = asService(this.trial.workload)
+      const failure = service?.storeFailure()
+      if (failure !== undefined) throw failure
+      const crash = this.trial.simulation.crashes.find(({ node }) => node === service?.database)
       if (crash !== undefined) throw databaseFailure(crash.error)
       if (condition()) return true
       if (this.now >= end) return false

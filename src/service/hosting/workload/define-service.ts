@@ -179,6 +179,7 @@ function serviceMembers(
     input: serviceInput(service),
     ...(setup && { setup }),
     prepare: (...given) => (setup === undefined ? migrate(parts, ...given) : setup.prepare(...given)),
+    storeFailure: () => stores.find(({ failure }) => failure !== undefined)?.failure,
     ended() {
       runtime.ended()
       // The in-process runtime has run the migrations, even for a service with a `command`.

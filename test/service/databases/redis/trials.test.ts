@@ -1,6 +1,7 @@
 /** Whole trials of a service with Redis, with plans made by hand. */
 import { describe, expect, it } from 'vitest'
 import type { ObservationOf, Observer } from '../../../../src/simulator/api/observation.ts'
+import { DRAIN_HOST } from '../../../../src/backend/reserved-hosts.ts'
 import { defineService, type ServiceOptions } from '../../../../src/index.ts'
 import type { Fault } from '../../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
@@ -43,7 +44,11 @@ describe('a service with Redis', LONG, () => {
 
   it('gets no verdict if it would swallow a refusal, or if the server dies', async () => {
     const swallows = claimer('swallows')
-    await expect(runTrial(swallows.plan, swallows.workload)).rejects.toMatchObject({ code: 'config' })
+    const hosts = new Set<string>()
+    const starts: Observer = { observe: (_event, node) => void hosts.add(String(node)) }
+    const refused = runTrial(swallows.plan, swallows.workload, { observers: [starts] })
+    await expect(refused).rejects.toMatchObject({ code: 'config' })
+    expect([hosts.has('client-1'), hosts.has(DRAIN_HOST)]).toEqual([true, false])
     const { workload, plan } = claimer('claims')
     const { server } = STORE_TRIALS.in((await runControl(plan, workload)).outside).get('redis')!.host
     const killer: Observer = { observe: ({ kind }) => void (kind === 'database-commit' && server.stop()) }
