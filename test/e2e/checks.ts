@@ -11,6 +11,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   install: 'scripts/check-install.mjs',
   runners: 'test/e2e/runners/check-runners.ts',
   versions: 'test/e2e/runners/check-versions.ts',
+  windows: 'test/e2e/runners/check-windows.ts',
   docs: 'scripts/docs/check-commands.ts',
   site: 'scripts/docs/check-site.ts',
   nodes: 'scripts/check-nodes.mjs',

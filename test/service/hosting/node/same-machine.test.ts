@@ -1,18 +1,24 @@
 /**
- * Tests that a service sees the same machine everywhere. observer/seen.json is the reference for every version of Node,
- * and for the check `windows`.
+ * Tests that a service sees the same machine everywhere. observer/seen.json is the reference for every version of Node.
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
+import { defineService } from '../../../../src/index.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { Mounts } from '../../../../src/service/hosting/node/mounts.ts'
 import { ColumnarTrace } from '../../../../src/simulator/trace/columnar-trace.ts'
+import { runTrial } from '../../../../src/trial/run-plan.ts'
+import type { RunOptions } from '../../../../src/trial/running-trial.ts'
 import { userPlace } from '../../../../workloads/user/scripts/user-place.ts'
+import { LONG } from '../../../long.ts'
 import { output, type TrialOptions } from './programs.ts'
 
 const OBSERVER = join(import.meta.dirname, 'observer')
+const SEEN = JSON.parse(readFileSync(join(OBSERVER, 'seen.json'), 'utf8')) as object
 const STORES_ALL = `import { observe } from './observe.mjs'
 console.log(JSON.stringify(await observe()))`
 
@@ -32,9 +38,40 @@ async function seenIn(project: string, options?: TrialOptions): Promise<unknown>
 
 it('shows the same machine in two folders, traced or not, and on every version of Node', async () => {
   const seen = await seenIn(clone())
-  expect(seen).toEqual(JSON.parse(readFileSync(join(OBSERVER, 'seen.json'), 'utf8')))
-  expect(await seenIn(clone('two words', 'deep'), { coverage: undefined })).toEqual(seen)
+  expect(seen).toEqual(SEEN)
+  expect(await seenIn(clone('two words', 'deep'))).toEqual(seen)
   expect(await seenIn(clone(), { simulation: { trace: new ColumnarTrace() } })).toEqual(seen)
+})
+
+/** The checks of a commit run the short tests on Node 20, and the long tests on Node 24. */
+it('lets a service store all that it observes, with the same digests in two folders, traced or not', LONG, async () => {
+  async function storedIn(project: string, options?: RunOptions) {
+    symlinkSync(join(PACKAGE, 'node_modules'), join(project, 'node_modules'))
+    const stored = new Set<string>()
+    const workload = defineService({
+      name: 'observer',
+      entry: join(project, 'store.mjs'),
+      cwd: project,
+      instances: 1,
+      records: [3, 3],
+      feeds: [{ name: 'in', value: id => ({ id }) }],
+      writes: [{ name: 'out' }],
+      // Its frames depend on the place of the record in a batch. The digests still cover it.
+      sinks: { 'topic out': { ignore: ['headers.stack'] } },
+      check(trial) {
+        for (const { headers } of Object.values(trial.log).flat()) if (headers?.['seen']) stored.add(headers['seen'])
+        return []
+      },
+    })
+    const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, workload)
+    const { verdict, digests } = await runTrial(plan, workload, options)
+    return { verdict, digests, stored: [...stored].map(one => JSON.parse(one) as object) }
+  }
+  const first = await storedIn(clone())
+  // These name the program, its host and its packages, which the test above lacks.
+  const own = { process: expect.anything(), os: expect.anything(), folders: expect.anything() }
+  expect([first.verdict, first.stored]).toEqual(['valid', [{ ...SEEN, ...own }]])
+  expect(await storedIn(clone('two words', 'deep'), { trace: new ColumnarTrace() })).toEqual(first)
 })
 
 it("leads from a stack and a message to the user's file", async () => {
