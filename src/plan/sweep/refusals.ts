@@ -46,8 +46,9 @@ function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice 
       return kind === 'write' ? ['sql-error', 'write', 'disk-full'] : ['sql-error', 'statement', 'terminated']
     case 'sqlite':
       return ['sql-error', 'sqlite-write', 'SQLITE_FULL']
-    // Each store responds with its own code for these conditions.
-    default:
+    case 'redis':
+    case 'mongodb':
+    case 'mysql':
       if (endsTransaction === true) return ['store-error', 'store-commit', 'closed']
       return kind === 'write'
         ? ['store-error', 'store-write', 'read-only']

@@ -78,7 +78,7 @@ export class RunFiles {
     }
   }
 
-  /** @param network the file of the network namespace in which the command runs */
+  /** @param network the folder of the instance's namespaces, in which the command runs */
   optionsFor(options: CommandOptions, network?: string): CommandOptions {
     const { namespace, copy } = this
     if (namespace !== undefined)

@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type AgentMessage, type AgentMethods, type AgentRequest, ownNamespace } from './messages.ts'
+import { type AgentMessage, type AgentMethods, type AgentRequest, ownNamespaces } from './messages.ts'
 import { NameServer } from './name-server.ts'
 import {
   addRoutes,
@@ -16,12 +16,15 @@ import {
   OWN_ADDRESS,
   takeRefusedPorts,
 } from './routing.ts'
+import { runTool } from './run-tool.ts'
 
 const names = new NameServer()
 const connectedNames = new Set<string>()
 const servers = new Map<number, Server>()
 /** The path of nft. It is set once the nftables rules are installed. */
 let nft: string | undefined
+/** The path of the tool that sets the host name, which Node cannot do. */
+let hostname: string | undefined
 
 const send = (message: AgentMessage, socket?: Socket): void => void process.send!(message, socket, {}, () => {})
 
@@ -43,7 +46,8 @@ const listenOn = (port: number): Server => createServer({ pauseOnConnect: true, 
 
 const methods: AgentMethods = {
   async setUp(setup) {
-    if (ownNamespace() === setup.outerNamespace) throw new Error('unshare made no namespace')
+    if (ownNamespaces().some(one => setup.outerNamespaces.includes(one))) throw new Error('unshare made no namespace')
+    hostname = setup.tools.hostname
     addRoutes(setup.tools.ip)
     await names.listen()
     if (setup.tools.nft === undefined) return false
@@ -56,6 +60,11 @@ const methods: AgentMethods = {
     nft = setup.tools.nft
     await once(listenOn(CATCH_ALL_PORT), 'listening')
     return true
+  },
+
+  async setHostname(name) {
+    names.ownName = name
+    if (hostname !== undefined) runTool(hostname, [name])
   },
 
   async listen(ports) {

@@ -13,9 +13,9 @@ export interface NamespaceOptions {
 }
 
 interface NamespaceSetup extends NamespaceOptions {
-  /** The network namespace of the harness, which the agent must never change. */
-  readonly outerNamespace: string
-  readonly tools: { readonly ip: string; readonly nft: string | undefined }
+  /** The namespaces of the harness, which the agent must never change. */
+  readonly outerNamespaces: readonly string[]
+  readonly tools: { readonly ip: string; readonly nft: string | undefined; readonly hostname: string | undefined }
 }
 
 /** The connection attempts in a namespace that did not reach the harness. */
@@ -29,6 +29,8 @@ export interface MissedConnections {
 export interface AgentMethods {
   /** @returns true if connections to all ports reach the harness, and false if only those passed to `listen` do */
   setUp(setup: NamespaceSetup): Promise<boolean>
+  /** Gives the namespace a host name, which resolves to its loopback address. */
+  setHostname(name: string): Promise<void>
   /** Listens on exactly these ports, for all addresses of the namespace. */
   listen(ports: readonly number[]): Promise<void>
   /** Resolves when the connections that an earlier process has queued have arrived. */
@@ -49,4 +51,7 @@ export type AgentMessage =
   | { readonly id: number; readonly result?: unknown; readonly error?: string }
   | { readonly connection: RequestedAddress }
 
-export const ownNamespace = (): string => readlinkSync('/proc/self/ns/net')
+/** The namespaces of an instance: that of its network, and that of its host name. */
+export const KINDS = ['net', 'uts'] as const
+
+export const ownNamespaces = (): readonly string[] => KINDS.map(kind => readlinkSync(`/proc/self/ns/${kind}`))

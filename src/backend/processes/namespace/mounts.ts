@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, statSync, writeFil
 import { hostname, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { enter, type Held, hold, runInside, seenBy, tool } from './holder.ts'
+import { KINDS } from './messages.ts'
 import { type ParentNamespace, parentNamespace } from './parent-namespace.ts'
 
 export type Mount = readonly [source: string, target: string, type: string, options: string]
@@ -91,14 +92,14 @@ export class MountNamespace {
   /**
    * Returns the prefix that runs a command in the namespace without forking.
    * @param cwd is set by the prefix, because entering a mount namespace changes the working directory
-   * @param network the file of a network namespace to enter as well
+   * @param network the folder of an instance's namespaces, which are entered as well
    */
   wrapper(cwd: string, network?: string): readonly string[] {
     const { held } = this
     // A nested user namespace maps root back to the user's own ids.
     const ids = held.hasUserNamespace ? [`--map-user=${process.getuid!()}`, `--map-group=${process.getgid!()}`] : []
     return [
-      ...enter(held, ...(network === undefined ? [] : [`--net=${network}`])),
+      ...enter(held, ...(network === undefined ? [] : KINDS.map(kind => `--${kind}=${network}/${kind}`))),
       tool('unshare'),
       ...ids,
       `--wd=${cwd}`,

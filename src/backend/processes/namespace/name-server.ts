@@ -12,6 +12,8 @@ const NUMBERS = 2 ** 16 - FIRST_NUMBER
 export class NameServer {
   /** The names that have been looked up since the agent last cleared this set. */
   readonly asked = new Set<string>()
+  /** The host name of the namespace. Programs listen at its address, so that must be a local one. */
+  ownName: string | undefined = undefined
   private readonly addresses = new Map<string, string>()
   private readonly names = new Map<string, string>()
 
@@ -42,6 +44,7 @@ export class NameServer {
   }
 
   private addressOf(name: string): string {
+    if (name === this.ownName) return '127.0.0.1'
     this.asked.add(name)
     const number = FIRST_NUMBER + (this.addresses.size % NUMBERS)
     const address = this.addresses.get(name) ?? `198.18.${number >> 8}.${number & 255}`

@@ -11,9 +11,10 @@ import { enter, tool } from './holder.ts'
 import {
   type AgentMessage,
   type AgentMethods,
+  KINDS,
   type MissedConnections,
   type NamespaceOptions,
-  ownNamespace,
+  ownNamespaces,
   type RequestedAddress,
 } from './messages.ts'
 import { type ParentNamespace, parentNamespace } from './parent-namespace.ts'
@@ -41,7 +42,8 @@ export class Namespace {
   }
 
   private constructor(parent: ParentNamespace) {
-    const [program, ...args] = [...enter(parent), tool('unshare'), '--net', process.execPath, AGENT]
+    const unshare = [tool('unshare'), ...KINDS.map(kind => `--${kind}`)]
+    const [program, ...args] = [...enter(parent), ...unshare, process.execPath, AGENT]
     const { NODE_OPTIONS: _options, NODE_EXTRA_CA_CERTS: _certificates, ...env } = process.env
     // The agent is detached so that it survives Ctrl-C, and keeps serving the processes while they shut down.
     this.agent = spawn(program!, args, {
@@ -63,6 +65,10 @@ export class Namespace {
     return this.failure === undefined
   }
 
+  setHostname(name: string): Promise<void> {
+    return this.ask('setHostname', name)
+  }
+
   /** Sets the ports of `localhost` whose connections reach the harness, in addition to the redirected ports. */
   listen(ports: readonly number[]): Promise<void> {
     return this.ask('listen', ports)
@@ -73,10 +79,10 @@ export class Namespace {
     return this.ask('connect', port) as Promise<Socket>
   }
 
-  /** Prepares the start of a process. @returns the file by which it enters the namespace */
+  /** Prepares the start of a process. @returns the folder with the files by which it enters the namespace */
   async enter(): Promise<string> {
     await this.ask('settle', null)
-    return `/proc/${this.agent.pid}/ns/net`
+    return `/proc/${this.agent.pid}/ns`
   }
 
   /** Closes the namespace's listeners, so that another set of processes can use it. */
@@ -86,9 +92,9 @@ export class Namespace {
   }
 
   private async setUp(options: NamespaceOptions): Promise<this> {
-    const tools = { ip: tool('ip'), nft: onPath(['nft']) }
+    const tools = { ip: tool('ip'), nft: onPath(['nft']), hostname: onPath(['hostname']) }
     try {
-      this.acceptsAnyPort = await this.ask('setUp', { ...options, tools, outerNamespace: ownNamespace() })
+      this.acceptsAnyPort = await this.ask('setUp', { ...options, tools, outerNamespaces: ownNamespaces() })
       return this
     } catch (error) {
       this.agent.kill('SIGKILL')

@@ -19,7 +19,7 @@ import type { Address } from '../runtime.ts'
 import { Authority } from './certificates.ts'
 import { archiveFolder, ClassArchive } from './class-archive.ts'
 import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
-import { DATABASES } from '../../../config/databases.ts'
+import { DATABASES } from './databases.ts'
 import { START_REAL } from './events.ts'
 import { Launch } from './launch.ts'
 import type { NetworkChoice } from './network/choose-network.ts'
@@ -179,10 +179,15 @@ class Instances implements RealProcesses {
     return this.options.definition[protocol] === undefined || this.session.accepts(peer, DATABASES[protocol].port)
   }
 
-  /** Connects to an instance of the program with this host name. Instances take turns, as behind a load balancer. */
+  /** Returns the instances that a host name stands for: all of a program, or a single one. */
+  private instancesAt(name: string): readonly Instance[] {
+    const { hosts = [name] } = this.options.programs.find(program => program.name === name) ?? {}
+    return hosts.flatMap(host => this.instances.get(host) ?? [])
+  }
+
+  /** Connects to an instance with this host name. Those of a program take turns, as behind a load balancer. */
   private connectToProgram({ host: name, port }: Address): Promise<Socket> | undefined {
-    const { hosts = [] } = this.options.programs.find(program => program.name === name) ?? {}
-    const all = hosts.map(host => this.instances.get(host)!)
+    const all = this.instancesAt(name)
     const running = all.filter(({ process }) => (process?.groups.size ?? 0) > 0)
     if (all.length === 0) return undefined
     return (running[this.turns++ % running.length] ?? all[0]!).machine.network.connect(port)
@@ -218,7 +223,7 @@ class Instances implements RealProcesses {
       },
       authority: this.authority!,
       isPassedThrough,
-      isProgram: name => this.options.programs.some(one => one.name === name),
+      isProgram: name => this.instances.has(name) || this.options.programs.some(one => one.name === name),
       connectToServer: address => (isPassedThrough(address) ? connectTo(address) : this.connectToProgram(address)),
       used: protocol => void this.used.add(protocol),
       isRegistry: url => isRegistry(url.hostname, portOf(url)),

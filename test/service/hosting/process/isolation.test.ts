@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo, ListenOptions } from 'node:net'
+import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { RefusedConnection } from '../../../../src/plan/sweep/sweep.ts'
@@ -92,6 +93,20 @@ describe.skipIf(process.platform !== 'linux')('an isolated process', LONG, () =>
     const ask = `await send({ host: 'prices', port: 80 }, '');`
     const { lines } = await run(ask.repeat(2), { services: { prices: { command } } })
     expect(lines).toEqual(['1', '2'])
+  })
+
+  it('has a host name of its own, which leads to itself', async () => {
+    const command = node(`net.createServer(socket => socket.end(os.hostname())).listen(80, () => console.log('up'))`)
+    const before = hostname()
+    const { lines, refused } = await run(
+      `console.log(os.hostname(), process.env.HOSTNAME)
+      await events.once(net.createServer(socket => socket.end('own')).listen(81, os.hostname()), 'listening')
+      await send({ host: os.hostname(), port: 81 }, '')
+      for (const host of ['prices', 'prices', 'client-3']) await send({ host, port: 80 }, '')`,
+      { services: { prices: { command } } },
+    )
+    expect(lines).toEqual(['client-1 client-1', 'own', 'client-2', 'client-3', 'client-3'])
+    expect([refused, hostname()]).toEqual([[], before])
   })
 
   it('reaches its own HTTP server at a usual port of Kafka, and is told to use no proxy for localhost', async () => {

@@ -66,7 +66,7 @@ it('gives a process the time zone and the locale of its definition, not those of
 })
 
 it('gives Spring either the URI of MongoDB or its host', () => {
-  const ports = { instance: 1, http: 1, registry: 2, own: 3, nowhere: 4, brokers: [5], origins: [] }
+  const ports = { host: 'client-1', instance: 1, http: 1, registry: 2, own: 3, nowhere: 4, brokers: [5], origins: [] }
   const databases = { postgres: 6, mysql: 7, redis: 8, mongodb: 9 }
   const addresses = { ...ports, databases, disk: '', authority: { file: '', trustStore: '' } }
   const namesWith = (env: Record<string, string>): readonly string[] => {

@@ -83,7 +83,8 @@ function identityOf({ surroundings, mounts }: Incarnation, { output, builtin }: 
   const entry = mounts.seen(options.entry)
   noteGiven([...Object.values(options.environment), ...options.args], options.folder)
   const given = Object.entries(options.environment).map(([name, value]) => [name, mounts.withSeenPaths(value)])
-  const env = environmentOf({ NODE_ENV: 'production', ...Object.fromEntries(given) }, surroundings.readsVariable)
+  const usual = { NODE_ENV: 'production', HOSTNAME: surroundings.env.node }
+  const env = environmentOf({ ...usual, ...Object.fromEntries(given) }, surroundings.readsVariable)
   return {
     env,
     pid: PID,

@@ -86,6 +86,7 @@ export class IsolatedNetwork implements Network {
     const { context } = this
     const namespace = await this.pool.take().catch(rethrow)
     this.taken.push(namespace)
+    await namespace.setHostname(host).catch(rethrow)
     const fixed = this.fixedPorts(program, namespace.acceptsAnyPort)
     const { ports, own, nowhere } = splitPorts(this.assignPorts(destinations.length + 2, fixed))
     const fail = (error: Error): void => context.fail(isolationError(error))

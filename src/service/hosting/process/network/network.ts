@@ -11,7 +11,7 @@ import type { Program } from '../../../definition/programs.ts'
 import { REGISTRY_URL } from '../../registry/addresses.ts'
 import type { Address } from '../../runtime.ts'
 import type { Authority } from '../certificates.ts'
-import { DATABASE_NAMES, type DatabaseName } from '../../../../config/databases.ts'
+import { DATABASE_NAMES, type DatabaseName } from '../databases.ts'
 import { HTTP_ORIGIN, type InstanceAddresses } from '../launch.ts'
 import type { Destination, RealProcess } from '../real-process.ts'
 
@@ -44,7 +44,7 @@ export interface InstanceNetwork {
   readonly nowhere: number
   /** Opens and closes the ports, so that the port of a destination that is down refuses connections. */
   follow(isUp: (destination: Destination) => boolean): void
-  /** Prepares the start of a process. @returns the file of its network namespace, if it has one */
+  /** Prepares the start of a process. @returns the folder of its namespaces, if it has any */
   enter(): Promise<string | undefined>
   /** Connects to the server of the instance, which a caller expects at this port. */
   connect(port: number): Promise<Socket>
@@ -80,6 +80,7 @@ export async function addInstance(
   const take = (count: number): number[] => numbers.splice(0, count)
   const addresses: InstanceAddresses = {
     authority,
+    host,
     instance: program.hosts.indexOf(host) + 1,
     disk: join(folder, host),
     brokers: take(brokers.length),
