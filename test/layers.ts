@@ -56,6 +56,34 @@ export const RULES: readonly Rule[] = [
     mustNotImport: ['service/hosting/node', 'service/hosting/process', 'service/databases', 'service/hosting/workload'],
   },
   {
+    name: 'a verdict reads the records of runs, and cannot reach a running trial',
+    // The order of the layers keeps `checkers` and `reports` from all of these.
+    folders: ['service/record', 'service/verdict', 'workloads/user/user-result.ts'],
+    mustNotImport: [
+      'workloads/run-state.ts',
+      'workloads/user/user-state.ts',
+      'service/references',
+      'service/hosting',
+      // These have only types, constants and functions of their arguments.
+      '!service/hosting/api/service-api.ts',
+      '!service/hosting/coverage/code-outline.ts',
+      '!service/hosting/coverage/known-writes.ts',
+      '!service/hosting/injection/sent-writes.ts',
+      '!service/hosting/requests/exchange.ts',
+      '!service/hosting/requests/http-messages.ts',
+      '!service/hosting/shown-body.ts',
+      '!service/hosting/shown-headers.ts',
+      '!service/hosting/traffic/client-libraries.ts',
+      '!service/hosting/traffic/client-stalls.ts',
+      '!service/hosting/traffic/late-work.ts',
+    ],
+  },
+  {
+    name: 'the code that asks for reference runs gets their records, and not their state',
+    folders: ['service/references', 'workloads/user/suite-references.ts'],
+    mustNotImport: ['workloads/user/user-state.ts', 'service/hosting/service-state.ts', 'service/databases'],
+  },
+  {
     name: 'only the code that starts a simulation uses its kernel, and all other code uses `simulator/api`',
     folders: [...ALL, '!simulator/kernel', '!backend', '!trial', '!service/databases', '!cli'],
     mustNotImport: ['simulator/kernel'],

@@ -11,8 +11,9 @@ import type { ConditionName, Conditions } from '../src/config/conditions.ts'
 import type { InputMove, ClientSpec, PlanOperation, TopicSpec } from '../src/config/workload.ts'
 import type { Env } from '../src/simulator/api/env.ts'
 import type { History, Json } from '../src/history/operation.ts'
-import type { Outside, ReadonlyOutside } from './outside.ts'
 import type { BuiltInWorkload, LibraryWorkload, UserWorkload } from './kinds.ts'
+import type { RunSettings, RunState } from './run-state.ts'
+import type { ReferenceResults, RunRecord } from './run-record.ts'
 
 /**
  * An invoked operation without a completion yet, as `context.record` returns it. Complete it exactly once. If its
@@ -77,7 +78,7 @@ export interface Orchestrator {
   stopPrograms(names: readonly string[]): () => void
 }
 
-/** What the plan and the backend have decided before a run starts. What the run collects is in `outside`. */
+/** What the plan and the backend have decided before a run starts. What the run collects is in its `RunState`. */
 export interface PlanFacts {
   /** The conditions of the plan. Control runs have only those that they keep from the trial. */
   readonly conditions: Conditions
@@ -95,7 +96,7 @@ export interface PlanFacts {
 }
 
 /** Input of a client script, which runs as a process on its own machine. */
-export interface ClientContext {
+export interface ClientContext<State extends RunState = RunState> {
   readonly env: Env
   readonly spec: ClientSpec
   /** The client's operations, by time. */
@@ -126,11 +127,11 @@ export interface ClientContext {
   /** Only beside real processes: waits until it is known whether the send with this id is wanted. */
   isAsked?(id: number): Task<boolean>
   readonly facts: PlanFacts
-  readonly outside: Outside
+  readonly runState: State
 }
 
 /** Input of the drain, which runs on a fresh client machine after everything has healed. */
-export interface DrainContext {
+export interface DrainContext<State extends RunState = RunState> {
   readonly env: Env
   readonly topics: readonly TopicSpec[]
   readonly recorder: ClientRecorder
@@ -139,7 +140,7 @@ export interface DrainContext {
   readonly operations: readonly PlanOperation[]
   /** Host and configuration of the plan's clients, for timeouts. */
   readonly clients: readonly ClientSpec[]
-  readonly outside: Outside
+  readonly runState: State
   /** Called repeatedly with the partitions that are not read to their end yet. */
   awaits(partitions: readonly string[]): void
   /** Called when the drain cannot read before it knows the committed offsets of this group. */
@@ -158,7 +159,7 @@ export interface DrainResult {
 }
 
 /** A client's process has ended by itself. */
-export interface EndOfClient {
+export interface EndOfClient<State extends RunState = RunState> {
   readonly host: string
   /** Such as `exit code 1`. */
   readonly reason: string
@@ -166,21 +167,15 @@ export interface EndOfClient {
   /** `none`: no fault has been injected yet. */
   readonly faults: 'none' | 'active' | 'healed'
   readonly facts: PlanFacts
-  readonly outside: Outside
+  readonly runState: State
 }
 
-/** What a check may read of a run. */
-export interface RunToCheck {
-  readonly history: History
-  readonly facts: PlanFacts
-  readonly outside: ReadonlyOutside
-}
-
-/** A run that has ended, and has no verdict yet. */
-export interface FinishedRun extends RunToCheck {
-  readonly outside: Outside
-  /** True when the drain has read every partition to its end. */
-  readonly isDrained: boolean
+/** The types with which a kind of workload extends what all runs have. */
+export interface RunTypes {
+  readonly settings: RunSettings
+  readonly state: RunState
+  readonly record: RunRecord
+  readonly references: ReferenceResults
 }
 
 /** A run without faults that has one instance of each program, and one machine that sends all the input. */
@@ -206,8 +201,8 @@ export interface SerialRunOptions {
  */
 export type StateCheck = 'full' | 'unconfirmed' | 'none' | 'unconfirmed-ids'
 
-/** Further runs of a workload, which get no verdict and no trace. */
-export interface ControlRuns {
+/** Makes further runs of a workload, which get no verdict and no trace, and returns their records. */
+export interface ControlRuns<Run extends RunRecord = RunRecord, Settings extends RunSettings = RunSettings> {
   /** Equal for trials whose serial runs are equal. */
   inputKey(): string
   /** The ids of the operations in the order of the plan, if other trials may have the same input. */
@@ -215,12 +210,12 @@ export interface ControlRuns {
   /** The field `hasShortReferences` of the plan. */
   readonly hasShortReferences?: boolean | undefined
   /** A plan without faults that depends only on the workload and this number. */
-  baseline(operations: number, given?: ReadonlyOutside): Promise<FinishedRun>
-  serial(options: SerialRunOptions, given: ReadonlyOutside): Promise<FinishedRun>
+  baseline(operations: number, given?: Settings): Promise<Run>
+  serial(options: SerialRunOptions, given: Settings): Promise<Run>
   /** The plan of the trial without its faults, and without other conditions than those in `kept`. */
-  withoutFaults(given?: ReadonlyOutside, kept?: readonly ConditionName[]): Promise<FinishedRun>
-  /** The plan of the trial, with these entries in `outside` from the start. With `isOnlyRun`: the trial itself. */
-  again(given: ReadonlyOutside): Promise<FinishedRun>
+  withoutFaults(given?: Settings, kept?: readonly ConditionName[]): Promise<Run>
+  /** The plan of the trial, with these settings. With `isOnlyRun`: the trial itself. */
+  again(given: Settings): Promise<Run>
 }
 
 /** What reports need to show a user's code in the user's terms. */
@@ -238,7 +233,10 @@ export interface UserCode {
 /** What the real process behind a machine has done, as `receive` will get it. */
 export type RecordedEvents = (host: string) => readonly unknown[]
 
-export type ExpiryContext = Pick<DrainContext, 'env' | 'outside' | 'bootstrapServers' | 'topics'>
+export type ExpiryContext<State extends RunState = RunState> = Pick<
+  DrainContext<State>,
+  'env' | 'runState' | 'bootstrapServers' | 'topics'
+>
 
 /** What runs in a trial, and how it is checked. Users make one with `defineService` or `defineWorkload`. */
 export type Workload = BuiltInWorkload | UserWorkload | LibraryWorkload

@@ -3,7 +3,7 @@
  * A function that works for some kinds only takes their type.
  */
 import type { Arbitrary } from 'fast-check'
-import type { CheckContext, CheckResult, Finding } from '../checkers/contract.ts'
+import type { CheckResult, Finding } from '../checkers/contract.ts'
 import type { GuaranteeId } from '../checkers/guarantees.ts'
 import type { Subjects } from '../checkers/known-issues/subjects.ts'
 import type { Task } from '../src/base/task.ts'
@@ -16,7 +16,7 @@ import type { InModes } from '../src/config/metadata-modes.ts'
 import type { Switches } from '../src/config/switches.ts'
 import type { UpdatesCandidate } from '../src/config/variants.ts'
 import type { PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
-import type { History, Operation } from '../src/history/operation.ts'
+import type { History } from '../src/history/operation.ts'
 import type {
   ClientContext,
   ControlRuns,
@@ -24,29 +24,32 @@ import type {
   DrainResult,
   EndOfClient,
   ExpiryContext,
-  FinishedRun,
   RecordedEvents,
-  RunToCheck,
+  RunTypes,
   StateCheck,
   UserCode,
   Workload,
 } from './contract.ts'
-import type { Outside, ReadonlyOutside } from './outside.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
 import type { GeneratedOperations } from './user/remote.ts'
 import { hasUserCode, isService } from '../src/config/workload-kind.ts'
+import type { RunState } from './run-state.ts'
+import type { BuiltInState } from './built-in-state.ts'
+import type { RunRecord } from './run-record.ts'
+import type { UserCheckResult } from './user/scripts/user-check.ts'
+import type { UserRecord } from './user/user-record.ts'
 
-interface CommonMembers {
+interface CommonMembers<State extends RunState> {
   readonly name: string
   readonly describes: string
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
-  client(context: ClientContext): Task<void>
-  drain(context: DrainContext): Task<DrainResult>
+  client(context: ClientContext<State>): Task<void>
+  drain(context: DrainContext<State>): Task<DrainResult>
   /** Names of the checkers that check the history. */
   readonly checkers: readonly string[]
 }
 
-export interface BuiltInWorkload extends CommonMembers, InModes {
+export interface BuiltInWorkload extends CommonMembers<BuiltInState>, InModes {
   readonly kind: 'built-in'
   /** What it checks, in a few words for the summary of a campaign. */
   readonly property?: string
@@ -58,46 +61,51 @@ export interface BuiltInWorkload extends CommonMembers, InModes {
   subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
 }
 
-interface OwnCheck {
-  /** The workload's own check beside the checkers, run once after the trial. */
-  check(history: History, context: CheckContext & Pick<RunToCheck, 'facts'>, outside: ReadonlyOutside): CheckResult
+/** The workload has a verdict of its own, beside the checkers of the cluster. */
+interface OwnVerdict<T extends RunTypes> extends CommonMembers<T['state']> {
+  /** The state with which each run begins. */
+  createState(given: T['settings']): T['state']
+  /** Adds what the run has collected to the part of the record that all runs have. */
+  record(ended: RunRecord, runState: T['state']): T['record']
+  /**
+   * The verdict. It reads only its arguments and the definition, and changes nothing.
+   * @param references the result of `compare`, if the trial has needed that
+   */
+  check(trial: T['record'], references?: T['references']): CheckResult
 }
 
 /** What `defineWorkload` and `defineService` both give. */
-interface UserMembers extends CommonMembers, OwnCheck {
+interface UserMembers<T extends RunTypes> extends OwnVerdict<T> {
   /** Settings of the definition, which every plan keeps. */
   readonly given: GivenSettings
   readonly input: WorkloadInput
   readonly userCode: UserCode
   /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
   readonly allowed: readonly string[]
-  /**
-   * Runs the user's check on a drained trial, before any control run resets a database, and leaves its outcome in
-   * `outside` for `check`.
-   */
-  runUserCheck(history: History, outside: Outside): Promise<void>
+  /** Runs the user's check on a drained trial, before any control run resets a database. */
+  runUserCheck(trial: T['record'], runState: T['state']): Promise<UserCheckResult>
 }
 
+type RunsOf<T extends RunTypes> = ControlRuns<T['record'], T['settings']>
+
 /** What needs control runs, and so a user's code that runs in the simulation. */
-interface Repeatable {
-  /**
-   * Called before `check` if the trial has faults or tests a service; leaves what it finds in `outside`. Control runs
-   * reset what trials share, such as a database, so `check` must not read that.
-   */
-  compare(trial: FinishedRun, runs: ControlRuns, stateCheck?: StateCheck): Promise<void>
+interface Repeatable<T extends RunTypes> {
+  /** Asks for the reference runs that `check` needs. It is called if the trial has faults or tests a service. */
+  compare(trial: T['record'], runs: RunsOf<T>, stateCheck?: StateCheck): Promise<T['references']>
   /** They depend on the workload alone. */
-  injectionPoints(runs: ControlRuns): Promise<SurveyedPoints>
+  injectionPoints(runs: RunsOf<T>): Promise<SurveyedPoints>
 }
 
 /** The user's clients add operations of their own to the history. */
 interface RecordsOperations {
   /** The part of the history that `kafka-log` checks. */
-  kafkaHistory(history: Iterable<Operation>, outside: ReadonlyOutside): History
+  kafkaHistory(run: Pick<UserRecord, 'history' | 'recordedInvocations'>): History
   /** A model needs the ends of processes and the hosts of faults. Other histories lack them, to keep their digests. */
   readonly recordsClientEnds: boolean
 }
 
-export interface ScriptWorkload extends UserMembers, Repeatable, Pick<RecordsOperations, 'recordsClientEnds'> {
+export interface ScriptWorkload<T extends RunTypes = RunTypes>
+  extends UserMembers<T>, Repeatable<T>, Pick<RecordsOperations, 'recordsClientEnds'> {
   readonly kind: 'script'
   /** What the user gave to `defineWorkload`. */
   readonly definition: WorkloadDefinition
@@ -107,18 +115,18 @@ export interface ScriptWorkload extends UserMembers, Repeatable, Pick<RecordsOpe
   readonly kafkaHistory?: RecordsOperations['kafkaHistory']
 }
 
-interface Supervised {
+interface Supervised<State extends RunState> {
   /** Called when a client has ended by itself. Returns whether its supervisor starts it again. */
-  restartsAfter(end: EndOfClient): boolean
+  restartsAfter(end: EndOfClient<State>): boolean
 }
 
-interface RealProcesses {
+interface RealProcesses<State extends RunState> {
   /** Takes what came from outside for this machine, live and in a replay. */
-  receive(host: string, event: unknown, outside: Outside): void
+  receive(host: string, event: unknown, runState: State): void
 }
 
 /** What a service has in both runtimes. */
-export interface ServiceMembers extends UserMembers, Supervised {
+export interface ServiceMembers<T extends RunTypes = RunTypes> extends UserMembers<T>, Supervised<T['state']> {
   /** What the user gave to `defineService`, with its defaults. */
   readonly serviceDefinition: object
   readonly facts: ServiceFacts
@@ -133,7 +141,7 @@ export interface ServiceMembers extends UserMembers, Supervised {
   /** The hosts of its other database servers. */
   readonly stores: readonly string[]
   /** Runs while all instances are down, and deletes the input that expires meanwhile. */
-  readonly expireInput: (context: ExpiryContext, downMs: number, server: ServerConfig) => Task<void>
+  expireInput(context: ExpiryContext<T['state']>, downMs: number, server: ServerConfig): Task<void>
   /**
    * Called before each trial; loads once what all trials of this process need, such as a database.
    * @param migratedAtMs the time that its migrations see, if the trial has real processes
@@ -157,7 +165,7 @@ export interface InputVariants<Varied> {
 }
 
 /** The baselines of a simulated service tell which variants are worth trials. */
-export interface SimulatedVariants extends InputVariants<SimulatedService> {
+export interface SimulatedVariants<T extends RunTypes = RunTypes> extends InputVariants<SimulatedService> {
   /** Without the ones that the definition switches off. @param survey of the input as the definition gives it */
   names(survey: SurveyedPoints): readonly string[]
   /** The updates that the baseline suggests, which must have run. They are not among `names`. */
@@ -170,7 +178,7 @@ export interface SimulatedVariants extends InputVariants<SimulatedService> {
    */
   whyDropped(
     name: string,
-    runsOf: (workload: SimulatedService) => ControlRuns,
+    runsOf: (workload: SimulatedService) => RunsOf<T>,
     isBrief: boolean,
   ): Promise<string | undefined>
   /**
@@ -180,30 +188,32 @@ export interface SimulatedVariants extends InputVariants<SimulatedService> {
   hidesLosses(name: string | undefined, single: string | undefined): boolean
 }
 
-interface SimulatedMembers extends ServiceMembers, Repeatable {
+interface SimulatedMembers<T extends RunTypes> extends ServiceMembers<T>, Repeatable<T> {
   /** Absent if the definition has no input variants. */
   readonly variants?: SimulatedVariants
   /** Makes the control runs that decide how each trial begins. It is called before `prepare`. */
-  beforeTrial(runs: ControlRuns): Promise<void>
+  beforeTrial(runs: RunsOf<T>): Promise<void>
   /** Makes two reference runs for the report of a trial, which differ in all that may. */
-  repeatSerially(trial: FinishedRun, runs: ControlRuns): Promise<void>
+  repeatSerially(trial: T['record'], runs: RunsOf<T>): Promise<void>
   /** After the baseline: the records of each entity whose steps overwrite each other. */
   overwritingSteps(operations: readonly PlanOperation[]): readonly (readonly PlanOperation[])[]
 }
 
-export interface EntryWorkload extends SimulatedMembers {
+export interface EntryWorkload<T extends RunTypes = RunTypes> extends SimulatedMembers<T> {
   readonly kind: 'service'
 }
 
-export interface ModuleWorkload extends SimulatedMembers, RecordsOperations {
+export interface ModuleWorkload<T extends RunTypes = RunTypes> extends SimulatedMembers<T>, RecordsOperations {
   readonly kind: 'module'
   /** What worker threads may ask of its generator. */
   readonly generated: GeneratedOperations
 }
 
 /** Its instances are real processes, so it runs experiments instead of plans. */
-export interface CommandWorkload extends ServiceMembers, RealProcesses {
+export interface CommandWorkload<T extends RunTypes = RunTypes> extends ServiceMembers<T>, RealProcesses<T['state']> {
   readonly kind: 'command'
+  /** Its reference runs are made while its processes are recorded, so the record has what they have shown. */
+  compare(trial: T['record']): Promise<T['references']>
   /** Read it with `commandOf`, because its type belongs to a higher layer. */
   readonly command: object
   /** Absent if the definition has no input variants, or no default check. */
@@ -211,12 +221,13 @@ export interface CommandWorkload extends ServiceMembers, RealProcesses {
 }
 
 /** Its real clients never seek, so a broken rule for clients is a failure. */
-export interface LibraryWorkload extends CommonMembers, OwnCheck, Supervised, RealProcesses {
+export interface LibraryWorkload<T extends RunTypes = RunTypes>
+  extends OwnVerdict<T>, Supervised<T['state']>, RealProcesses<T['state']> {
   readonly kind: 'library'
 }
 
-export type SimulatedService = EntryWorkload | ModuleWorkload
-export type ServiceWorkload = SimulatedService | CommandWorkload
+export type SimulatedService<T extends RunTypes = RunTypes> = EntryWorkload<T> | ModuleWorkload<T>
+export type ServiceWorkload<T extends RunTypes = RunTypes> = SimulatedService<T> | CommandWorkload<T>
 export type UserWorkload = ScriptWorkload | ServiceWorkload
 
 /** For the stages that every trial has, where only a service adds something. */
@@ -236,3 +247,6 @@ export const requiredGuarantees = (workload: Workload): readonly GuaranteeId[] =
 
 export const recordsClientEnds = (workload: Workload): boolean =>
   (workload.kind === 'script' || workload.kind === 'module') && workload.recordsClientEnds
+
+/** A trial passes each kind the state that belongs to it, and need not know its type. */
+export const withAnyState = (workload: Workload): CommonMembers<RunState> => workload

@@ -3,8 +3,8 @@
  * positions, and so in the delivery semantics that the checkers expect.
  */
 import { CopySink } from './pipeline/copy-sink.ts'
-import { databaseSink, type Ordering, OUTBOX, outputsOf } from './pipeline/database-sink.ts'
-import { DELIVERED, deliverySink } from './pipeline/delivery-sink.ts'
+import { databaseSink, type Ordering, outboxOf, outputsOf } from './pipeline/database-sink.ts'
+import { deliverySink } from './pipeline/delivery-sink.ts'
 import { idempotentCopySink } from './pipeline/idempotent-copy-sink.ts'
 import { definePipeline, type Semantics } from './pipeline/define-pipeline.ts'
 import type { BuiltInWorkload } from './kinds.ts'
@@ -64,7 +64,7 @@ function outbox(name: string, ordering: Ordering, semantics: Semantics, describe
     partitions: [1, 2, 3],
     mostInstances: 4,
     makeSink: instance => databaseSink(instance, ordering),
-    outputsAtLast: ({ outside }) => outputsOf(OUTBOX.of(outside)),
+    outputsAtLast: ({ runState }) => outputsOf(outboxOf(runState)),
   })
 }
 
@@ -107,5 +107,5 @@ export const rebalance = definePipeline({
   partitions: [3, 3, 4, 6],
   mostInstances: 6,
   makeSink: deliverySink,
-  outputsAtLast: ({ outside }) => DELIVERED.of(outside),
+  outputsAtLast: ({ runState }) => runState.delivered,
 })

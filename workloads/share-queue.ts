@@ -25,9 +25,9 @@ import {
 import type { Env } from '../src/simulator/api/env.ts'
 import type { Json } from '../src/history/operation.ts'
 import { runClient } from './clients/client-script.ts'
-import type { ClientContext, ClientRecorder, DrainContext, DrainResult } from './contract.ts'
+import type { ClientRecorder, DrainContext, DrainResult } from './contract.ts'
 import { drainTopics, withoutDeleted } from './clients/drain.ts'
-import { BEGUN_PARTITIONS, growQueue } from './clients/grow-queue.ts'
+import { growQueue } from './clients/grow-queue.ts'
 import { plainName, plainPayload, valueOf } from './clients/records.ts'
 import { RecordedAcknowledgements } from './clients/recorded-acknowledgements.ts'
 import {
@@ -43,8 +43,8 @@ import {
   scaledMs,
   topicSpec,
 } from './draft-parts.ts'
-import { OutsideKey } from './outside.ts'
 import type { BuiltInWorkload } from './kinds.ts'
+import type { BuiltInContext, BuiltInState } from './built-in-state.ts'
 
 const TOPIC = 'jobs'
 const GROUP = 'workers'
@@ -269,10 +269,7 @@ function byPartition(
   return map
 }
 
-/** The records delivered so far, shared by all workers. `outside` keeps them when a worker crashes. */
-const DELIVERED = new OutsideKey('delivered', () => new Set<string>())
-
-function* runWorker({ env, spec, recorder, operations, stop, outside }: ClientContext): Task<void> {
+function* runWorker({ env, spec, recorder, operations, stop, runState }: BuiltInContext): Task<void> {
   const run = operations.find(({ f }) => f === 'run')
   if (spec.kind !== 'share' || run?.f !== 'run') return
   if (run.at > 0) yield* env.sleep(run.at).wait()
@@ -288,20 +285,20 @@ function* runWorker({ env, spec, recorder, operations, stop, outside }: ClientCo
       workUs: run.workUs ?? 0,
       commitsEach: run.commitsEach,
       lockMs: spec.lockMs,
-      delivered: DELIVERED.of(outside),
-      begun: BEGUN_PARTITIONS.of(outside),
+      delivered: runState.deliveredShares,
+      begun: runState.begunPartitions,
     },
     () => stop.isSettled || env.now() >= end,
   )
 }
 
-function* drain(context: DrainContext): Task<DrainResult> {
-  const { env, recorder, clients, bootstrapServers, outside } = context
+function* drain(context: DrainContext<BuiltInState>): Task<DrainResult> {
+  const { env, recorder, clients, bootstrapServers, runState } = context
   const spec = clients.find(one => one.kind === 'share')
   const isolation = spec?.kind === 'share' && spec.isReadCommitted ? 'read_committed' : 'read_uncommitted'
   const read: ConsumerRecord[] = []
   const missing = new Set<string>()
-  const delivered = DELIVERED.of(outside)
+  const delivered = runState.deliveredShares
   const result = yield* drainTopics(context, plainName, isolation, record => {
     read.push(record)
     missing.add(`${record.topic}-${record.partition}@${record.offset}`)
@@ -319,7 +316,7 @@ function* drain(context: DrainContext): Task<DrainResult> {
         workUs: 0,
         lockMs: spec.lockMs,
         delivered,
-        begun: BEGUN_PARTITIONS.of(outside),
+        begun: runState.begunPartitions,
       },
       polled => {
         if (polled > 0) lastAt = env.now()
@@ -339,7 +336,7 @@ function* drain(context: DrainContext): Task<DrainResult> {
   return result
 }
 
-function runAnyClient(context: ClientContext): Task<void> {
+function runAnyClient(context: BuiltInContext): Task<void> {
   if (context.spec.kind === 'share') return runWorker(context)
   const growsQueue = context.spec.kind === 'admin' && context.spec.host !== ADMINISTRATOR_HOST
   return growsQueue ? growQueue(context, GROUP) : runClient(context, plainPayload)

@@ -14,6 +14,18 @@ interface Commits {
   hasStoodStill: boolean
 }
 
+export interface GroupOneShort {
+  readonly group: string
+  /** By partition, the offsets that it has asked to commit. */
+  readonly asked: ReadonlyMap<string, ReadonlySet<number>>
+  /** False: a consumer that commits every few records may have ended like this by coincidence. */
+  readonly isHabit: boolean
+}
+
+/** Returns the group that has committed this offset. */
+export const groupAt = (groups: readonly GroupOneShort[], partition: string, offset: number) =>
+  groups.find(({ asked }) => asked.get(partition)?.has(offset))
+
 export class OwnOffsetCommits {
   /** By partition, the largest offset that was fetched. */
   private readonly last = new Map<string, number>()
@@ -43,18 +55,12 @@ export class OwnOffsetCommits {
     commits.asked.set(partition, asked.add(offset))
   }
 
-  /** The group that has committed this offset, has never caught up, and has come to rest one record short. */
-  groupAt(partition: string, offset: number): string | undefined {
-    for (const [group, { hasCaughtUp, asked }] of this.groups) {
-      const isOneShort = [...asked].every(([name, offsets]) => offsets.has(this.last.get(name)!))
-      if (!hasCaughtUp && isOneShort && asked.get(partition)?.has(offset) === true) return group
-    }
-    return undefined
-  }
-
-  /** False: a consumer that commits every few records may have ended like this by coincidence. */
-  isHabitOf(group: string): boolean {
-    const commits = this.groups.get(group)
-    return commits !== undefined && (commits.hasStoodStill || commits.atLastRecord >= commits.asked.size + 2)
+  /** The groups that have never caught up, and have come to rest one record short. */
+  get groupsOneShort(): readonly GroupOneShort[] {
+    return [...this.groups].flatMap(([group, { hasCaughtUp, asked, hasStoodStill, atLastRecord }]) =>
+      !hasCaughtUp && [...asked].every(([name, offsets]) => offsets.has(this.last.get(name)!))
+        ? { group, asked, isHabit: hasStoodStill || atLastRecord >= asked.size + 2 }
+        : [],
+    )
   }
 }

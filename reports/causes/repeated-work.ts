@@ -4,7 +4,7 @@
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
-import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
+import { groupAt, OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../src/base/names/partition-name.ts'
 import { isSameSink } from '../../src/base/names/sink-name.ts'
 import { requestedCommits } from '../story/service/requested-commits.ts'
@@ -59,7 +59,7 @@ function offByOne(activity: RecordActivity, context: DetectorContext): FoundCaus
       }
     else for (const at of data.offsets) commits.commits(data.groupId, partitionName(at.topic, at.partition), at.offset)
   }
-  const group = commits.groupAt(partition, offset)
+  const { group, isHabit } = groupAt(commits.groupsOneShort, partition, offset) ?? {}
   if (group === undefined) return undefined
   const own = asked.filter(({ data }) =>
     data.offsets.some(at => partitionName(at.topic, at.partition) === partition && at.offset === offset),
@@ -68,7 +68,7 @@ function offByOne(activity: RecordActivity, context: DetectorContext): FoundCaus
   const commit =
     own.find(one =>
       context.attempts.some(w => w.ids.includes(activity.id) && w.index < one.index && isSameProcess(w, one)),
-    ) ?? (commits.isHabitOf(group) ? own[0] : undefined)
+    ) ?? (isHabit ? own[0] : undefined)
   if (commit === undefined) return undefined
   const who = context.nameOf(commit.event.host)
   const text =

@@ -3,7 +3,6 @@
  * short run of a draft without faults. Learners look at what a try has shown, and propose a better draft.
  */
 import type { SinkRole } from '../../checkers/sinks.ts'
-import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol, SinkDefinition } from '../service/definition/definition.ts'
 import type { CommandSurvey } from '../trial/process/survey-result.ts'
 import type { StoreName } from '../service/definition/stores.ts'
@@ -14,6 +13,8 @@ import type { WrittenValues } from './written-values.ts'
 import type { History } from '../history/operation.ts'
 import type { ResolvedService } from '../service/definition/resolved-service.ts'
 import type { ServiceWorkload } from '../../workloads/kinds.ts'
+import type { ServiceState } from '../service/hosting/service-state.ts'
+import type { ServiceSettings } from '../service/references/service-settings.ts'
 
 /** A service definition in the making. Its paths are relative to the project. */
 export interface Draft {
@@ -175,8 +176,8 @@ export interface Observed extends ServiceWatch {
   /** All tables of the service's PostgreSQL or MySQL, as sink names. */
   readonly tables: readonly string[]
   readonly history: History
-  /** The run's state outside the cluster, including `RunOptions.given`. Its database is valid until the next try. */
-  readonly outside: ReadonlyOutside
+  /** The state of the run. Its database is valid until the next try. */
+  readonly runState: ServiceState
 }
 
 export interface RunOptions {
@@ -184,8 +185,8 @@ export interface RunOptions {
   readonly because?: string
   /** Runs a single instance, which is enough to find out which guessed records work. */
   readonly isAlone?: boolean
-  /** Entries with which the run's `outside` begins. */
-  readonly given?: ReadonlyOutside
+  /** Further settings of the run. */
+  readonly given?: ServiceSettings
   /** How long the service may take after the last record; default: 30 s. */
   readonly settleMs?: number
   /** These topics get further records after a pause. Only a simulated try sends them. */

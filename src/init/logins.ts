@@ -4,7 +4,6 @@ import { isFields } from '../base/kinds.ts'
 import { jsonIn, Responses } from '../service/definition/feeds/responses.ts'
 import { idsIn, sideEffectOfCall } from '../service/side-effects.ts'
 import type { Observed } from './draft.ts'
-import { OBTAINED_CREDENTIALS } from '../service/hosting/dependencies/obtained-credentials.ts'
 
 export interface Logins {
   /** The sinks of the calls that hold no id of the input, and return `access_token` as OAuth 2.0 does. */
@@ -13,7 +12,7 @@ export interface Logins {
   readonly possible: readonly string[]
 }
 
-export function loginsIn({ calls, service, outside }: Observed): Logins {
+export function loginsIn({ calls, service, runState }: Observed): Logins {
   const responses = new Responses(service?.definition.responses)
   const isLogin = (call: Observed['calls'][number]): boolean => {
     const url = URL.parse(call.url)
@@ -22,5 +21,5 @@ export function loginsIn({ calls, service, outside }: Observed): Logins {
   }
   const bySink = groupBy(calls, call => sideEffectOfCall(call).sink)
   const certain = [...bySink].flatMap(([sink, same]) => (same.every(isLogin) ? sink : []))
-  return { certain, possible: [...OBTAINED_CREDENTIALS.in(outside).issuers].filter(sink => !certain.includes(sink)) }
+  return { certain, possible: [...runState.obtainedCredentials.issuers].filter(sink => !certain.includes(sink)) }
 }

@@ -16,9 +16,9 @@ export function hasEqualRecords({ feeds }: Draft, topic: string): boolean {
 
 /** Returns the accepted records and requests of a try that have no result, although equal ones have. */
 export function lostInputs(draft: Draft, observed: Observed): readonly ObservedRecord[] {
-  const { records, outside, isStuck, failedStatements } = observed
+  const { records, runState, isStuck, failedStatements } = observed
   if (isStuck || failedStatements.length > 0) return []
-  const requests = new Map(sentRequests(outside).map(request => [request.id, request]))
+  const requests = new Map(sentRequests(runState).map(request => [request.id, request]))
   // The steps of an entity depend on each other, so they are not alike just because they have one sample.
   const isOfSample = ({ sample, entity }: ObservedRecord): boolean => sample !== undefined && entity === undefined
   const kindOf = (one: ObservedRecord): string =>

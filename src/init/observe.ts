@@ -2,24 +2,16 @@
  * Runs a service once without faults, in the simulation or as a real process, and collects what it did. The learners of
  * `trial init` improve the config from this result.
  */
-import type { FinishedRun } from '../../workloads/contract.ts'
-import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import { parseSink, sinkName } from '../base/names/sink-name.ts'
 import type { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
-import { POSTGRES_DATABASE } from '../service/databases/postgres-host.ts'
-import { STORE_TRIALS } from '../service/databases/store-host.ts'
 import type { ResolvedService } from '../service/definition/resolved-service.ts'
 import { Sinks } from '../service/definition/sinks.ts'
 import { locateSteps, withTopicsAsResults } from '../service/verdict/observation/locate-steps.ts'
 import type { RunObservation } from '../service/verdict/observation/observation.ts'
 import { observeRun } from '../service/verdict/observation/observe-run.ts'
-import { ROW_WRITES } from '../service/hosting/row-writes.ts'
-import { SIDE_EFFECTS } from '../service/side-effects.ts'
-import { noRequestedTopics, REQUESTED_TOPICS } from '../service/hosting/traffic/requested-topics.ts'
-import { TRAFFIC } from '../service/hosting/traffic/service-traffic.ts'
-import { newWatch, SERVICE_WATCH } from '../service/hosting/watch.ts'
-import { LEARNED } from '../service/hosting/workload/command-workload.ts'
+import { noRequestedTopics } from '../service/hosting/traffic/requested-topics.ts'
+import { newWatch } from '../service/hosting/watch.ts'
 import type { CommandSurvey } from '../trial/process/survey-result.ts'
 import { surveyCommand, type SurveyOptions } from '../campaign/subjects/process/run-survey.ts'
 import { runControl } from '../trial/run-plan.ts'
@@ -31,6 +23,9 @@ import type { Address } from '../service/hosting/runtime.ts'
 import { resolveService } from '../service/definition/resolve-service.ts'
 import { withSampleWork } from './observe-samples.ts'
 import type { CommandWorkload, ServiceWorkload } from '../../workloads/kinds.ts'
+import { ServiceState, type ServiceTypes } from '../service/hosting/service-state.ts'
+import type { ServiceSettings } from '../service/references/service-settings.ts'
+import type { FinishedRun } from '../trial/record-run.ts'
 
 const serviceOf = ({ serviceDefinition, userCode, setup }: ServiceWorkload): NonNullable<Observed['service']> => ({
   definition: serviceDefinition as ResolvedService,
@@ -60,28 +55,29 @@ export function refused(error: TrialError & { setup?: FailedSetup }, workload?: 
     connections: (error.setup?.missing ?? []).map(address => ({ ...address, greeting: undefined })),
     topics: noRequestedTopics(),
     isStuck: true,
-    outside: new Map(),
+    runState: new ServiceState({}, {}),
   }
 }
 
-/** @param given entries with which the run's `outside` begins */
 export async function observeSimulated(
   workload: ServiceWorkload,
   plan: Plan,
-  given?: ReadonlyOutside,
+  given?: ServiceSettings,
 ): Promise<Observed> {
   const watch = newWatch()
   const topics = noRequestedTopics()
   const service = serviceOf(workload)
-  const outside = new Map([...(given ?? []), ...SERVICE_WATCH.given(watch), ...REQUESTED_TOPICS.given(topics)])
+  const settings = { ...given, watch, requestedTopics: topics }
   try {
-    const run = await runControl(plan, workload, outside)
-    const isStuck = watch.ends.length > 0 || (TRAFFIC.in(run.outside)?.neverRead ?? []).length > 0
+    const run = await runControl<ServiceTypes>(plan, workload, { given: settings })
+    const isStuck = watch.ends.length > 0 || (run.runState.traffic?.neverRead ?? []).length > 0
     const work = workOf(run, service.definition)
-    return { ...watch, ...work, service, topics, refusal: undefined, isStuck, outside: run.outside }
+    return { ...watch, ...work, service, topics, refusal: undefined, isStuck, runState: run.runState }
   } catch (error) {
     const seen = refused(error as TrialError, workload)
-    return seen.refusal!.output === undefined ? { ...seen, ...watch, topics, outside } : seen
+    return seen.refusal!.output === undefined
+      ? { ...seen, ...watch, topics, runState: new ServiceState(settings, {}) }
+      : seen
   }
 }
 
@@ -110,16 +106,16 @@ export async function observeCommand(load: () => Promise<CommandWorkload>, optio
 
 export function observedProcess(survey: CommandSurvey, workload: ServiceWorkload): Observed {
   const { run, reason, reads, rejectedIds } = survey
-  const outside = run?.outside ?? new Map()
+  const runState = run?.runState ?? new ServiceState({}, {})
   const { definition: given, ...service } = serviceOf(workload)
-  const definition = { ...given, feeds: (LEARNED.in(outside) ?? given).feeds }
+  const definition = { ...given, feeds: (runState.learnedDefinition ?? given).feeds }
   const { failedStatements, output } = failedStatementsOf(survey)
   // A process that has not read its topics need not have connected to its databases yet.
   const unused = run?.topics.reads.size === 0 ? (survey.unusedDatabases ?? []) : []
   const warnings = (survey.warnings ?? []).filter(line => !unused.some(name => line.includes(`has \`${name}\``)))
   const work = run === undefined ? NO_WORK : workOf(run, definition)
   return {
-    ...(SERVICE_WATCH.in(outside) ?? newWatch()),
+    ...(runState.given.watch ?? newWatch()),
     ...work,
     service: { ...service, definition },
     records: work.records.map(record =>
@@ -131,13 +127,13 @@ export function observedProcess(survey: CommandSurvey, workload: ServiceWorkload
     log: [...(reason === undefined ? [] : [reason]), ...output],
     topics: run?.topics ?? { ...noRequestedTopics(), reads: new Set(reads) },
     isStuck: survey.isBlocked === true,
-    outside,
+    runState,
   }
 }
 
-function tablesOf(outside: ReadonlyOutside): readonly string[] {
-  const postgres = POSTGRES_DATABASE.in(outside)
-  const mysql = STORE_TRIALS.in(outside).get('mysql')
+function tablesOf(runState: ServiceState): readonly string[] {
+  const postgres = runState.postgresDatabase
+  const mysql = runState.stores.get('mysql')
   const ofMysql = (mysql?.query(['show tables']) ?? []) as readonly Readonly<Record<string, string>>[]
   const names = [...(postgres === undefined ? [] : new Tables(postgres).names()), ...ofMysql.flatMap(Object.values)]
   return names.map(name => sinkName('table', name.replaceAll('"', '')))
@@ -163,11 +159,10 @@ const NO_WORK: Work = {
 }
 
 /** Collects the side effects of a run's input, ignoring the sinks and checks that the definition names. */
-function workOf(ended: FinishedRun, given: ResolvedService): Work {
-  const { history, outside, isDrained } = ended
-  const traffic = TRAFFIC.in(outside)
-  const sideEffects = SIDE_EFFECTS.in(outside)
-  const tables = tablesOf(outside)
+function workOf({ record, runState }: FinishedRun<ServiceTypes>, given: ResolvedService): Work {
+  const { history, isDrained } = record
+  const { traffic, sideEffects } = runState
+  const tables = tablesOf(runState)
   if (!isDrained || traffic === undefined || traffic.reads === 0) return { ...NO_WORK, sideEffects, tables, history }
   const named = (topics: readonly { readonly name: string }[] = []) => topics.map(({ name }) => ({ name }))
   const definition = resolveService({
@@ -177,20 +172,18 @@ function workOf(ended: FinishedRun, given: ResolvedService): Work {
     writes: named(given.writes),
   })
   // Records at which the service got stuck count, too: they are what a learner must correct.
-  const run = observeRun(definition, ended)
+  const run = observeRun(definition, record)
   const steps = run.steps.map(step => ({ ...step, isWaiting: false }))
   const located = locateSteps({ ...run, steps, forwarded: [] }, new Sinks(definition))
   const all = withTopicsAsResults(located, () => true).filter(({ isRequired }) => isRequired)
   // If the service looped on a record, the records behind it were never processed, and are left out.
-  const done = hasLooped({ outside }) ? all.filter(({ results }) => results.size > 0) : []
+  const done = hasLooped({ runState }) ? all.filter(({ results }) => results.size > 0) : []
   const records = (done.length > 0 ? done : all).map(({ id, source, results }) => ({
     id,
     topic: source,
     sideEffects: [...results.values()].flat(),
   }))
-  const updated = new Set(
-    ROW_WRITES.in(outside).committed.flatMap(({ table, overwrites }) => (overwrites ? table : [])),
-  )
+  const updated = new Set(runState.rowWrites.committed.flatMap(({ table, overwrites }) => (overwrites ? table : [])))
   return {
     records: withSampleWork(records, run, given),
     written: writtenSinks(run),

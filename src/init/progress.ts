@@ -3,8 +3,6 @@
  * learners of `trial init` use these functions to compare tries.
  */
 import { stripVTControlCharacters } from 'node:util'
-import { LOAD_BALANCER } from '../service/hosting/requests/load-balancer.ts'
-import { SERVICE_ACTIVITY } from '../service/hosting/service-activity.ts'
 import { isOwnTopic } from '../service/definition/sinks.ts'
 import { errorsOfEveryRecord } from './doctor/remarks.ts'
 import { namesDeadLetters } from './dead-letters.ts'
@@ -38,16 +36,16 @@ export function workingTopics({ records, process }: Observed): readonly string[]
   ]
 }
 
-export const hasCrashed = ({ outside }: Observed): boolean => SERVICE_ACTIVITY.in(outside).crashes.all.length > 0
+export const hasCrashed = ({ runState }: Observed): boolean => runState.activity.crashes.all.length > 0
 
 /**
  * Says why a service does not work although the check has passed it: it keeps crashing without any fault, or it cannot
  * send to a topic. The check misses both if the writes before the error succeed, and the offsets get committed.
  */
 export function whyBroken(observed: Observed): string | undefined {
-  const { outside, history, service } = observed
+  const { runState, history, service } = observed
   const from = history.find(({ f }) => f === 'send' || f === 'request')?.time ?? Infinity
-  const crashes = SERVICE_ACTIVITY.in(outside).crashes.all.filter(({ time }) => time >= from)
+  const crashes = runState.activity.crashes.all.filter(({ time }) => time >= from)
   if (crashes.length > 1) return `it crashed ${crashes.length} times without any fault, with ${crashes[0]!.reason}`
   const { feeds = [], writes = [] } = service?.definition ?? {}
   const missing = unusedTopics(observed).filter(topic => ![...feeds, ...writes].some(({ name }) => name === topic))
@@ -61,8 +59,8 @@ export const unusedTopics = ({ topics: { lookedUp, reads, writes, groups } }: Ob
   [...lookedUp].filter(topic => !reads.has(topic) && !writes.has(topic) && !isOwnTopic(topic, groups))
 
 /** True if a real process should take HTTP requests but never listened. Other records cannot change that. */
-export const hasNoServer = ({ fields }: Draft, { process, outside }: Observed): boolean =>
-  process?.run !== undefined && 'requests' in fields && LOAD_BALANCER.in(outside).ports.size === 0
+export const hasNoServer = ({ fields }: Draft, { process, runState }: Observed): boolean =>
+  process?.run !== undefined && 'requests' in fields && runState.loadBalancer.ports.size === 0
 
 /** Scores a try. A higher score means that the service got further. */
 export function progressOf(observed: Observed): number {

@@ -5,9 +5,8 @@
 import { groupBy } from '../base/group-by.ts'
 import { parseSink } from '../base/names/sink-name.ts'
 import type { Micros } from '../base/time.ts'
-import { OPERATIONS } from '../service/hosting/operation-log.ts'
-import { ROW_WRITES, type RowWrite } from '../service/hosting/row-writes.ts'
 import type { Observed } from './draft.ts'
+import type { RowWrite } from '../service/record/writes.ts'
 
 interface Send {
   /** Undefined if the record has no id of an input, as when it names only an id that the service has generated. */
@@ -16,11 +15,11 @@ interface Send {
 }
 
 /** @returns the sink names of the topics */
-export function relayedTopics({ outside, records }: Pick<Observed, 'outside' | 'records'>): readonly string[] {
-  const { committed, searches } = ROW_WRITES.in(outside)
+export function relayedTopics({ runState, records }: Pick<Observed, 'runState' | 'records'>): readonly string[] {
+  const { committed, searches } = runState.rowWrites
   const inputIds = new Set(records.map(({ id }) => id))
-  const sends = OPERATIONS.in(outside)
-    .writes.filter(({ sink }) => parseSink(sink).kind === 'topic')
+  const sends = runState.operationLog.writes
+    .filter(({ sink }) => parseSink(sink).kind === 'topic')
     .flatMap(({ sink, ids, time }) => {
       const own = [...ids].filter(id => inputIds.has(id))
       return (own.length > 0 ? own : [undefined]).map(id => ({ sink, id, time }))

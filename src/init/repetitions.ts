@@ -4,7 +4,6 @@
  * many records a trial sends.
  */
 import { msToUs } from '../base/time.ts'
-import { TRAFFIC } from '../service/hosting/traffic/service-traffic.ts'
 import { without } from '../base/without.ts'
 import type { Draft, Observed } from './draft.ts'
 import { withoutProposed } from './proposed-lines.ts'
@@ -65,8 +64,8 @@ export function recordsFor({ records }: Pick<Observed, 'records'>, eachUs = 0): 
 }
 
 /** Estimates the time that the service takes for a record, as the median gap between two finished records. */
-export function timeOfRecord({ outside, records }: Pick<Observed, 'outside' | 'records'>): number {
-  const { arrivals = [], firstFetchAt = 0 } = TRAFFIC.in(outside)?.lateWork ?? {}
+export function timeOfRecord({ runState, records }: Pick<Observed, 'runState' | 'records'>): number {
+  const { arrivals = [], firstFetchAt = 0 } = runState.traffic?.lateWork ?? {}
   // The time until the first result says nothing if the service has ignored the records before it.
   const start = records.some(({ isFiltered }) => isFiltered) ? [] : [firstFetchAt]
   const ends = [...start, ...new Map(arrivals).values()].sort((a, b) => a - b)
@@ -75,7 +74,7 @@ export function timeOfRecord({ outside, records }: Pick<Observed, 'outside' | 'r
 }
 
 /** True if the service looped, or was expelled from its group while it worked. Such duplicates must not be allowed. */
-export function hasLooped({ outside }: Pick<Observed, 'outside'>): boolean {
-  const traffic = TRAFFIC.in(outside)
+export function hasLooped({ runState }: Pick<Observed, 'runState'>): boolean {
+  const { traffic } = runState
   return traffic !== undefined && (traffic.livelock !== undefined || traffic.rereads.wasExpelled)
 }

@@ -3,9 +3,6 @@
  * init` uses the first failed stage to compare tries and to tell the user what went wrong.
  */
 import { BROKER_PORT } from '../config/cluster.ts'
-import { LOAD_BALANCER } from '../service/hosting/requests/load-balancer.ts'
-import { SENT_REQUESTS } from '../service/hosting/requests/sent-requests.ts'
-import { TRAFFIC } from '../service/hosting/traffic/service-traffic.ts'
 import type { Observed } from './draft.ts'
 import { workingTopics } from './progress.ts'
 import { NO_TOPIC } from './try-draft.ts'
@@ -15,20 +12,20 @@ const STAGES = ['set up', 'started', 'connected', 'subscribed', 'fetched', 'wrot
 export type Stage = (typeof STAGES)[number]
 
 /** Returns the topics and HTTP routes whose input must have side effects. */
-export function inputsOf({ service, outside }: Observed) {
+export function inputsOf({ service, runState }: Observed) {
   const { feeds = [], requests = [], api } = service?.definition ?? {}
   const topics = feeds.flatMap(({ name, checked }) => (name === NO_TOPIC || checked === false ? [] : name))
-  const routes = [...new Set([...SENT_REQUESTS.in(outside).values()].map(({ route }) => route))]
+  const routes = [...new Set([...runState.sentRequests.values()].map(({ route }) => route))]
   return { topics, routes, takesRequests: requests.length > 0 || api !== undefined }
 }
 
 /** Tells for each stage whether it was passed. A service that takes no records has no consumer stages. */
 export function passedStages(observed: Observed): ReadonlyMap<Stage, boolean> {
-  const { refusal, ends, connections, topics: asked, outside } = observed
+  const { refusal, ends, connections, topics: asked, runState } = observed
   const { topics, routes, takesRequests } = inputsOf(observed)
-  const traffic = TRAFFIC.in(outside)
+  const { traffic } = runState
   const hasInput = (traffic?.reads ?? 0) > 0
-  const listens = !takesRequests || LOAD_BALANCER.in(outside).ports.size > 0
+  const listens = !takesRequests || runState.loadBalancer.ports.size > 0
   const hasAsked = Object.values(asked).some(({ size }) => size > 0)
   const working = workingTopics(observed)
   const stages = new Map<Stage, boolean>([

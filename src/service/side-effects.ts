@@ -6,7 +6,6 @@
 import { parse, unescape } from 'node:querystring'
 import { partitionName } from '../base/names/partition-name.ts'
 import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
-import { OutsideKey } from '../../workloads/outside.ts'
 import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './definition/feeds/encoded-ids.ts'
 import { serializedNumber } from './definition/feeds/serialized-numbers.ts'
 import { unpacked } from './hosting/packed-body.ts'
@@ -69,11 +68,6 @@ export interface SideEffect {
 
 /** Whether a sink is in a database. The order of its rows, documents or keys among the side effects means nothing. */
 export const isStored = (sink: string): boolean => /^(?:table|collection|key) /.test(sink)
-
-/**
- * All side effects of a trial. Each database, topic reader and HTTP stub adds its part by the end of the final read.
- */
-export const SIDE_EFFECTS = new OutsideKey<SideEffect[]>('service-traces', () => [])
 
 type RecordParts = Pick<ConsumerRecord, 'key' | 'value' | 'headers'>
 

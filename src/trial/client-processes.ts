@@ -23,7 +23,7 @@ import { Instances } from './instances.ts'
 import { isKafkaError } from './own-errors.ts'
 import { skewOf } from '../plan/conditions/catalogue/clock-skew.ts'
 import { isAsync } from '../config/workload-kind.ts'
-import { databaseHosts, recordsClientEnds } from '../../workloads/kinds.ts'
+import { databaseHosts, recordsClientEnds, withAnyState } from '../../workloads/kinds.ts'
 
 const SHORTEST_PAUSE_US = 500 * US_PER_MS
 const LONGEST_PAUSE_US = 4_000 * US_PER_MS
@@ -35,7 +35,7 @@ const MAX_ENDS = 8
 const MAX_RESTARTS = 5
 
 /** The part of the context that the trial gives to all its clients. */
-type Shared = Pick<ClientContext, 'facts' | 'outside' | 'logEnds'>
+type Shared = Pick<ClientContext, 'facts' | 'runState' | 'logEnds'>
 
 /** How a client's process has fared under its supervisor. */
 interface Fate {
@@ -111,9 +111,9 @@ export class ClientProcesses implements Observer {
     // After a crash, the nemesis restarts the client (`startClient`).
     if (event.kind !== 'process-stopped' || event.how !== 'halt' || !isAsync(this.workload)) return
     if (this.workload.kind === 'script') return this.restartScript(node, incarnation)
-    const { facts, outside } = this.shared
+    const { facts, runState } = this.shared
     const faults = this.faultCount > 0 ? (this.stop.isSettled ? 'healed' : 'active') : 'none'
-    const end = { host: node, reason: event.reason, time: this.world!.simulation.now, faults, facts, outside } as const
+    const end = { host: node, reason: event.reason, time: this.world!.simulation.now, faults, facts, runState } as const
     if (this.workload.restartsAfter(end)) this.restartService(node, incarnation)
   }
 
@@ -156,7 +156,7 @@ export class ClientProcesses implements Observer {
     this.busy.add(host)
     const { busy, history, shared, recreated } = this
     world.runClient(host, function* (env) {
-      yield* workload.client({
+      yield* withAnyState(workload).client({
         env,
         spec,
         operations,

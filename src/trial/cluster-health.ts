@@ -1,7 +1,6 @@
 /** When the cluster of a running trial is up, and when it has recovered from the faults. */
 import { hasPartitionRecovered, type LivePartition } from '../../checkers/liveness/liveness.ts'
 import { uncertainTopics } from '../../workloads/clients/requested-changes.ts'
-import { LATE_TOPICS_DUE } from '../../workloads/outside.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import type { RunningTrial } from './running-trial.ts'
 
@@ -40,16 +39,16 @@ export function isIdle(trial: RunningTrial): boolean {
   )
 }
 
-const isAwaited = ({ plan, outside }: RunningTrial, { createdAt }: TopicSpec): boolean =>
-  createdAt !== undefined && plan.served !== undefined && !LATE_TOPICS_DUE.in(outside).isSettled
+const isAwaited = ({ plan, runState }: RunningTrial, { createdAt }: TopicSpec): boolean =>
+  createdAt !== undefined && plan.served !== undefined && !runState.lateTopicsDue.isSettled
 
 function isHealthy(trial: RunningTrial, { name, partitions }: TopicSpec): boolean {
-  const { view, recreated, outside } = trial
+  const { view, recreated, runState } = trial
   const present = view.partitions().filter(({ topic }) => topic === name)
   // A topic that was deleted and could not be created again is healthy without partitions.
   if (
     present.length < partitions &&
-    !(present.length === 0 && (recreated.has(name) || uncertainTopics(outside).has(name)))
+    !(present.length === 0 && (recreated.has(name) || uncertainTopics(runState).has(name)))
   )
     return false
   return present.every(({ partition }) => hasPartitionRecovered(stateOf(trial, name, partition)))

@@ -1,5 +1,4 @@
 /** Creates the topics of a plan from a client machine of its own, before clients and faults start, or later. */
-import { LATE_TOPICS_DUE, LOG_STARTS, type Outside } from '../../workloads/outside.ts'
 import { Future, type Task } from '../base/task.ts'
 import { US_PER_MS } from '../base/time.ts'
 import { Admin } from '../kafka/client/admin/admin.ts'
@@ -14,6 +13,7 @@ import type { World } from '../backend/simulated/world.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { moveLogStarts } from './move-log-starts.ts'
 import { isService } from '../config/workload-kind.ts'
+import type { RunState } from '../../workloads/run-state.ts'
 
 /** Longer than a delayed message with metadata is on its way. */
 const METADATA_US = 3_500 * US_PER_MS
@@ -23,12 +23,12 @@ interface Trial {
   readonly world: World
   readonly plan: Plan
   readonly workload: Workload
-  readonly outside: Outside
+  readonly runState: RunState
 }
 
 /** @returns a future that completes when every topic exists that the plan begins with */
 export function createTopics(
-  { world, plan, workload, outside }: Trial,
+  { world, plan, workload, runState }: Trial,
   bootstrapServers: readonly string[],
   setup?: Setup,
 ): Future<void> {
@@ -62,12 +62,12 @@ export function createTopics(
     )
     if (setup !== undefined) yield* setup.warmUp(env)
     if (plan.conditions?.logStartOffset !== undefined)
-      LOG_STARTS.set(outside, yield* moveLogStarts(env, admin, bootstrapServers, inputTopics(plan, workload)))
+      runState.logStarts = yield* moveLogStarts(env, admin, bootstrapServers, inputTopics(plan, workload))
     if (plan.timing.warmsUp === true) yield* warmUp(env, admin, plan)
     ready.complete()
     const begin = env.now()
     const late = plan.topics.filter(({ createdAt }) => createdAt !== undefined)
-    if (late.length > 0 && plan.served !== undefined) yield* LATE_TOPICS_DUE.of(outside).wait()
+    if (late.length > 0 && plan.served !== undefined) yield* runState.lateTopicsDue.wait()
     for (const topic of late.sort((a, b) => a.createdAt! - b.createdAt!)) {
       yield* env.sleep(Math.max(0, begin + topic.createdAt! - env.now())).wait()
       yield* create(env, admin, [topic])

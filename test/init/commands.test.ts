@@ -14,13 +14,11 @@ import { NO_INPUT } from '../../src/init/given/given-input.ts'
 import { openProject } from '../../src/init/project/project.ts'
 import { feedOf } from '../../src/init/records/record-plan.ts'
 import type { CommandSurvey } from '../../src/trial/process/survey-result.ts'
-import { ROW_WRITES } from '../../src/service/hosting/row-writes.ts'
-import { SERVICE_ACTIVITY } from '../../src/service/hosting/service-activity.ts'
 import { noRequestedTopics } from '../../src/service/hosting/traffic/requested-topics.ts'
-import type { Outside } from '../../workloads/outside.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { DJANGO, FASTAPI, GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
 import { type Files, surveyed } from './projects.ts'
+import { newServiceState, serviceRecordOf } from '../service/records.ts'
 
 afterEach(forgetSecrets)
 afterAll(removeFolders)
@@ -241,11 +239,11 @@ const idle: CommandSurvey = {
 }
 
 function withoutTable(): CommandSurvey {
-  const outside: Outside = new Map()
+  const runState = newServiceState()
   const error = { code: '42P01', message: 'relation "lines" does not exist', isConflict: false }
-  ROW_WRITES.of(outside).fail([], new Set(), error, 0)
+  runState.rowWrites.fail([], new Set(), error, 0)
   const topics = { ...noRequestedTopics(), reads: new Set(idle.reads) }
-  return { ...idle, run: { facts: { conditions: {} }, outside, history: [], isDrained: false, topics } }
+  return { ...idle, run: { record: serviceRecordOf(runState, { isDrained: false }), runState, topics } }
 }
 
 it('corrects topic, tables and records by what its tries show', async () => {
@@ -278,12 +276,12 @@ it('names a topic on whose records the service fails, with the error that it has
   const files = withListener('String key', '} @KafkaListener(topics = "refunds") void off(OrderPlaced event) {')
   const reads = ['sales', 'refunds']
   const { draft, failingTopics, assumes } = await learnerOf(files).learn(async () => {
-    const outside: Outside = new Map()
+    const runState = newServiceState()
     const text = 'ERROR Invalid UUID string'
-    SERVICE_ACTIVITY.of(outside).loggedErrors.push({ text, time: 1 }, { text, time: 2 })
+    runState.activity.loggedErrors.push({ text, time: 1 }, { text, time: 2 })
     const history = [{ f: 'send', time: 0 }] as never
     const topics = { ...noRequestedTopics(), reads: new Set(reads) }
-    const run = { facts: { conditions: {} }, outside, history, isDrained: true, topics }
+    const run = { record: serviceRecordOf(runState, { history }), runState, topics }
     return { ...idle, verdict: 'valid', reads, idle: ['refunds'], sinks: ['table stock'], run }
   })
   expect([draft.feeds.map(({ topic }) => topic), failingTopics]).toEqual([['sales'], ['refunds']])

@@ -12,12 +12,11 @@ import { projectOf } from '../../src/init/project/project.ts'
 import { findSystem } from '../../src/init/system/find-system.ts'
 import { SystemStart } from '../../src/init/system/system-start.ts'
 import type { CommandSurvey } from '../../src/trial/process/survey-result.ts'
-import { ROW_WRITES } from '../../src/service/hosting/row-writes.ts'
-import { SERVICE_ACTIVITY } from '../../src/service/hosting/service-activity.ts'
 import { noRequestedTopics } from '../../src/service/hosting/traffic/requested-topics.ts'
-import type { Outside } from '../../workloads/outside.ts'
 import { DJANGO, SCRIPT, SPRING } from './other-languages.ts'
 import { type Files, surveyed } from './projects.ts'
+import { newServiceState, serviceRecordOf } from '../service/records.ts'
+import type { History } from '../../src/history/operation.ts'
 
 const MACHINE = { canIsolate: true, canSharePorts: true, postgres: 'postgres' }
 const checkoutOf = (files: Files) => ({ project: projectOf(files), root: '/nowhere' })
@@ -33,15 +32,16 @@ type Failure = readonly [code: string, message: string]
 
 /** The errors come at the times 0, 1 and so on. The writes come last. */
 function failing(errors: readonly Failure[], { reason = '', written = '', inputAt = -1 } = {}): CommandSurvey {
-  const outside: Outside = new Map()
-  const rows = ROW_WRITES.of(outside)
+  const runState = newServiceState()
+  const rows = runState.rowWrites
   for (const [time, [code, message]] of errors.entries())
     rows.fail([], new Set(), { code, message, isConflict: false }, time)
   rows.commit([{ table: written, ids: new Set(), hasChanged: true, overwrites: false, isDelete: false }], errors.length)
-  const history = inputAt < 0 ? [] : [{ index: 0, time: inputAt, process: 0, type: 'invoke', f: 'send', value: [] }]
-  const facts = { conditions: {} }
+  const history: History =
+    inputAt < 0 ? [] : [{ index: 0, time: inputAt, process: 0, type: 'invoke', f: 'send', value: [] }]
+
   const topics = noRequestedTopics()
-  const run = { facts, outside, history, isDrained: false, topics } as NonNullable<CommandSurvey['run']>
+  const run = { record: serviceRecordOf(runState, { history, isDrained: false }), runState, topics }
   return { ...NOTHING, verdict: 'unknown', reason, output: errors.map(([, message]) => message), run }
 }
 
@@ -98,7 +98,7 @@ describe('the next source of tables', () => {
   }
   const crashed = (unusedDatabases: readonly string[]): CommandSurvey => {
     const survey = failing([])
-    SERVICE_ACTIVITY.of(survey.run!.outside).crashes.all.push({} as never)
+    survey.run!.runState.activity.crashes.all.push({} as never)
     return { ...survey, unusedDatabases }
   }
 

@@ -9,11 +9,10 @@ import { surveyOf } from '../../src/campaign/subjects/process/run-survey.ts'
 import { lastTopics } from '../../src/trial/process/survey-last-topics.ts'
 import { SURVEY_CRASHES } from '../../src/trial/process/wait-limits.ts'
 import { asExamination } from '../../src/init/doctor/examine.ts'
-import { SERVICE_ACTIVITY } from '../../src/service/hosting/service-activity.ts'
-import type { Outside } from '../../workloads/outside.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { NIGHTLY } from '../long.ts'
 import { configIn, installed, observed, program } from './projects.ts'
+import { newServiceState, serviceRecordOf } from '../service/records.ts'
 
 afterAll(removeFolders)
 
@@ -58,7 +57,15 @@ it.each([
 ])('takes the late commits of a service that is %s for an interval of %s ms', (verdict, waitMs) => {
   const topics = { reads: new Set(), lookedUp: new Set(), writes: new Set(), groups: new Set() }
   const result = { findings: [], results: [] }
-  const run = { baseline: { commitMs: 30_000 }, result, topics, checkedRecords: [], outside: new Map() }
+  const runState = newServiceState()
+  const run = {
+    baseline: { commitMs: 30_000 },
+    result,
+    topics,
+    checkedRecords: [],
+    runState,
+    record: serviceRecordOf(runState),
+  }
   const subject = { sweep: { network: {} }, runs: [run], runner: { feeds: [] } }
   expect(surveyOf(subject as never, { verdict } as never).rareCommits?.waitMs).toBe(waitMs)
 })
@@ -144,9 +151,9 @@ it.each([
   [[0, 20], 'valid'],
   [[20, 30], 'unknown'],
 ])('a process that passes the check and crashes at %j, with input from 10 on, is %s', (times, verdict) => {
-  const outside: Outside = new Map()
-  for (const time of times) SERVICE_ACTIVITY.of(outside).crashes.ends('a-1', 'a', 'exit code 1', time)
+  const runState = newServiceState()
+  for (const time of times) runState.activity.crashes.ends('a-1', 'a', 'exit code 1', time)
   const history = [{ f: 'send', time: 10 }] as unknown as Observed['history']
   const process = { verdict: 'valid' } as CommandSurvey
-  expect(asExamination(observed({ outside, history, process })).verdict).toBe(verdict)
+  expect(asExamination(observed({ runState, history, process })).verdict).toBe(verdict)
 })

@@ -12,6 +12,7 @@ import { emptyFolder } from '../cli/run-cli.ts'
 import { observedProcess } from '../../src/init/observe.ts'
 import type { CommandSurvey } from '../../src/trial/process/survey-result.ts'
 import type { ServiceWorkload } from '../../workloads/kinds.ts'
+import { newServiceState } from '../service/records.ts'
 
 export type Files = Readonly<Record<string, string>>
 
@@ -37,7 +38,7 @@ export const observed = (parts: Partial<Observed>): Observed => ({
   written: [],
   tables: [],
   history: [],
-  outside: new Map(),
+  runState: newServiceState(),
   ...parts,
 })
 

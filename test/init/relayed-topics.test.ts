@@ -1,10 +1,9 @@
 /** Tests which orders of statements and sends `trial init` takes for the relay of an outbox. */
 import { expect, it } from 'vitest'
 import { relayedTopics } from '../../src/init/relayed-topics.ts'
-import { OPERATIONS } from '../../src/service/hosting/operation-log.ts'
-import { ROW_WRITES } from '../../src/service/hosting/row-writes.ts'
 import { FIRST_ID, idsIn } from '../../src/service/side-effects.ts'
 import { classifyStatement } from '../../src/base/sql/classify.ts'
+import { newServiceState } from '../service/records.ts'
 
 const SQL: Readonly<Record<string, string>> = {
   store: `INSERT INTO events VALUES (${FIRST_ID})`,
@@ -26,19 +25,19 @@ it.each([
   ['store poll sendWithoutId mark poll', true],
   ['store poll sendWithoutId mark poll store sendWithoutId mark poll', false],
 ])('%s is a relay: %s', (events, isRelay) => {
-  const outside = new Map()
-  const rows = ROW_WRITES.of(outside)
-  const { writes } = OPERATIONS.of(outside)
+  const runState = newServiceState()
+  const rows = runState.rowWrites
+  const { writes } = runState.operationLog
   for (const [time, event] of events.split(' ').entries()) {
     const sql = SQL[event]
     const ids = new Set(event === 'send' ? [FIRST_ID] : [])
     if (sql === undefined) writes.push({ sink: 'topic out', ids, hasChanged: true, time })
     else {
       const statement = classifyStatement(sql, 'postgres')
-      rows.ran(outside, { statement, ids: () => idsIn(sql), error: undefined, hasChanged: true }, time)
-      rows.end(outside, true, time)
+      rows.ran(runState, { statement, ids: () => idsIn(sql), error: undefined, hasChanged: true }, time)
+      rows.end(runState, true, time)
     }
   }
   const records = [{ id: FIRST_ID, topic: 'in', sideEffects: [] }]
-  expect(relayedTopics({ outside, records })).toEqual(isRelay ? ['topic out'] : [])
+  expect(relayedTopics({ runState, records })).toEqual(isRelay ? ['topic out'] : [])
 })

@@ -11,13 +11,14 @@ import { decodeToken } from '../../src/stored/tokens/decode-token.ts'
 import { traceRun } from '../../src/replay/failure-report.ts'
 import type { ServiceOptions } from '../../src/service/definition/definition.ts'
 import { defineService } from '../../src/service/hosting/workload/define-service.ts'
-import { RECOVERY_INPUT } from '../../src/service/hosting/workload/recovery-steps.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { shrinkFailure } from '../../src/trial/shrink-failure.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
-import type { Workload } from '../../workloads/contract.ts'
+import type { DrainContext, Workload } from '../../workloads/contract.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../long.ts'
+import type { ServiceState } from '../../src/service/hosting/service-state.ts'
+import { ofService } from '../workloads/of-kind.ts'
 
 const PROGRAM = fileURLToPath(new URL('programs/forwarder.cjs', import.meta.url))
 const SCENARIO = 'refuse before Produce shipped'
@@ -59,12 +60,12 @@ const fieldsOf = (input: Partial<ServiceOptions>, env: Record<string, string>) =
 
 /** `continued` counts the runs with recovery steps. */
 async function tried(input: Partial<ServiceOptions>, env: Record<string, string>, nth: number = FAULT.nth) {
-  const defined = defineService({ entry: PROGRAM, records: [12, 12], ...fieldsOf(input, env) })
+  const defined = ofService(defineService({ entry: PROGRAM, records: [12, 12], ...fieldsOf(input, env) }))
   let continued = 0
   const workload: Workload = {
     ...defined,
-    drain(context) {
-      if (RECOVERY_INPUT.in(context.outside) !== undefined) continued++
+    drain(context: DrainContext<ServiceState>) {
+      if (context.runState.given.recoveryInput !== undefined) continued++
       return defined.drain(context)
     },
   }

@@ -6,6 +6,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { ClientProcesses } from '../../src/trial/client-processes.ts'
 import type { World } from '../../src/backend/simulated/world.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { RunState } from '../../workloads/run-state.ts'
 
 it('starts a database again that ended by itself, although it had no operations left', () => {
   const started: string[] = []
@@ -21,7 +22,7 @@ it('starts a database again that ended by itself, although it had no operations 
   const history = { abandon() {}, client() {} } as unknown as HistoryRecorder
   const processes = new ClientProcesses(plan, workload, history, new Future<void>(), {
     facts: { conditions: {} },
-    outside: new Map(),
+    runState: new RunState({}),
     logEnds: () => [],
   })
   processes.startAll({

@@ -7,11 +7,11 @@ import { ADMINISTRATOR_HOST, type PlanOperation } from '../../src/config/workloa
 import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { withoutDeleted } from '../../workloads/clients/drain.ts'
-import { CONFIRMED_DELETIONS } from '../../workloads/clients/partition-operations.ts'
 import { encodeRecord, plainPayload } from '../../workloads/clients/records.ts'
 import type { DrainContext } from '../../workloads/contract.ts'
 import { shareQueue } from '../../workloads/share-queue.ts'
 import { LONG } from '../long.ts'
+import { RunState } from '../../workloads/run-state.ts'
 
 const { plan } = readPlanFile('test/corpus/known-added-partition-skips.trial.json')
 const admin = { ...plan.clients.find(({ kind }) => kind === 'admin')!, host: ADMINISTRATOR_HOST }
@@ -42,7 +42,8 @@ it('reports a skipped record at the offset before which records were deleted', L
 
 it('excuses a deleted record, but no later one that has got its offset after a truncation', () => {
   const sendIds = new Set([1])
-  const outside = CONFIRMED_DELETIONS.given(new Set([{ topic: 'jobs', partition: 0, before: 1, sendIds }]))
+  const runState = new RunState({})
+  runState.confirmedDeletions.add({ topic: 'jobs', partition: 0, before: 1, sendIds })
   const [deleted, later] = [1, 2].map(id => ({
     ...encodeRecord({ id, key: null, size: 0 }, plainPayload),
     topic: 'jobs',
@@ -53,7 +54,7 @@ it('excuses a deleted record, but no later one that has got its offset after a t
     producerId: -1,
     timestamp: 0,
   }))
-  const task = withoutDeleted({ outside } as DrainContext, [deleted!, later!])
+  const task = withoutDeleted({ runState } as DrainContext, [deleted!, later!])
   expect(task.next()).toEqual({ done: true, value: [later] })
 })
 

@@ -10,9 +10,10 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { encodeRecord, plainPayload } from '../../workloads/clients/records.ts'
-import type { ClientRecorder, Workload } from '../../workloads/contract.ts'
+import type { ClientRecorder, DrainContext, Workload } from '../../workloads/contract.ts'
 import { copyExactlyOnce, outboxWorkloads, rebalance } from '../../workloads/pipeline-workload.ts'
 import { LONG } from '../long.ts'
+import { withAnyState } from '../../workloads/kinds.ts'
 
 const LATE_ID = 900_000
 const MAX_PLANS = 100
@@ -27,7 +28,7 @@ const planOf = (workload: Workload, index: number): Plan =>
 /** Runs the plan, and writes to partition 0 of `topic` when the drain first records an operation with `field`. */
 function runWithLateWrite(plan: Plan, workload: Workload, topic: string, field: 'drain' | 'replica') {
   let offset: number | undefined
-  const drain: Workload['drain'] = context => {
+  const drain = (context: DrainContext) => {
     const { env, bootstrapServers } = context
     const producer = new Producer(env, { ...DEFAULT_PRODUCER_CONFIG, bootstrapServers, enableIdempotence: false })
     let isSent = false
@@ -46,7 +47,7 @@ function runWithLateWrite(plan: Plan, workload: Workload, topic: string, field: 
         return context.recorder.invoke(f, value, extra)
       },
     }
-    return workload.drain({ ...context, recorder })
+    return withAnyState(workload).drain({ ...context, recorder })
   }
   const result = runPlan(plan, { ...workload, drain })
   return { result, offset }

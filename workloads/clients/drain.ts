@@ -14,7 +14,6 @@ import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, type ConsumerConfig } from '../../src/config/client.ts'
 import type { DrainContext, DrainResult } from '../contract.ts'
 import { describeAtLast } from './metadata-operations.ts'
-import { CONFIRMED_DELETIONS, UNCONFIRMED_DELETIONS } from './partition-operations.ts'
 import { readReplicas } from './read-replicas.ts'
 import { type NameOf, sendIdOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
@@ -41,8 +40,8 @@ const commonConfig = ({ clients, bootstrapServers }: DrainContext) => ({
  * of a confirmed one come back if a broker crashes before it has checkpointed its log start offset.
  */
 export function* withoutDeleted(context: DrainContext, records: readonly ConsumerRecord[]): Task<ConsumerRecord[]> {
-  const deletions = UNCONFIRMED_DELETIONS.in(context.outside)
-  const confirmed = [...CONFIRMED_DELETIONS.in(context.outside)]
+  const deletions = context.runState.unconfirmedDeletions
+  const confirmed = [...context.runState.confirmedDeletions]
   const mayHaveComeBack = (record: ConsumerRecord): boolean =>
     confirmed
       .filter(({ topic, partition }) => record.topic === topic && record.partition === partition)

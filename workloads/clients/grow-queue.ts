@@ -8,25 +8,21 @@ import type { Task } from '../../src/base/task.ts'
 import { msToUs } from '../../src/base/time.ts'
 import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
-import type { ClientContext } from '../contract.ts'
 import { waitUntil } from './client-script.ts'
 import { runPartitionOperation } from './partition-operations.ts'
-import { OutsideKey } from '../outside.ts'
+import type { BuiltInContext } from '../built-in-state.ts'
 
 const CHECK_MS = 20
 
-/** Partitions with a confirmed acknowledgement: the share coordinator has stored their start offset with it. */
-export const BEGUN_PARTITIONS = new OutsideKey('begun', () => new Set<string>())
-
-export function* growQueue(context: ClientContext, group: string): Task<void> {
-  const { env, spec, topics, stop, outside } = context
+export function* growQueue(context: BuiltInContext, group: string): Task<void> {
+  const { env, spec, topics, stop, runState } = context
   const operation = context.operations.find(({ f }) => f === 'create-partitions')
   if (operation === undefined) return
   yield* waitUntil(env, env.now(), operation.at)
   const existing = topics.flatMap(({ name, partitions }) =>
     Array.from({ length: partitions }, (_, partition) => partitionName(name, partition)),
   )
-  while (!existing.every(key => BEGUN_PARTITIONS.of(outside).has(key))) {
+  while (!existing.every(key => runState.begunPartitions.has(key))) {
     if (stop.isSettled) return
     yield* env.sleep(msToUs(CHECK_MS)).wait()
   }

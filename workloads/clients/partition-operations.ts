@@ -9,7 +9,6 @@ import type { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { OperationDraft, PlanOperation, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'
 import type { ClientContext } from '../contract.ts'
 import { finish } from './finish-operation.ts'
-import { OutsideKey } from '../outside.ts'
 
 const MAX_CREATIONS = 40
 const CREATION_BACKOFF_US = 50_000
@@ -101,13 +100,7 @@ function drawReassignments(shape: WorkloadShape, where: Arbitrary<Place>): Arbit
     })
 }
 
-/** The `DeleteRecords` requests that may still take effect. */
-export const UNCONFIRMED_DELETIONS = new OutsideKey(
-  'unconfirmed deletions',
-  () => new Set<Extract<PlanOperation, { f: 'delete-records' }>>(),
-)
-
-interface ConfirmedDeletion {
+export interface ConfirmedDeletion {
   readonly topic: string
   readonly partition: number
   /** The offset before which it has deleted the records. */
@@ -115,12 +108,6 @@ interface ConfirmedDeletion {
   /** The sends that had begun when it was confirmed. A later record may reuse a deleted offset, after a truncation. */
   readonly sendIds: ReadonlySet<number>
 }
-
-/** The `DeleteRecords` requests that have succeeded, except in topics that have been created again since. */
-export const CONFIRMED_DELETIONS = new OutsideKey('confirmed deletions', () => new Set<ConfirmedDeletion>())
-
-/** The ids of the sends that have begun, if the plan deletes records. */
-export const BEGUN_SENDS = new OutsideKey('begun sends', () => new Set<number>())
 
 export function* runPartitionOperation(context: ClientContext, admin: Admin, operation: PlanOperation): Task<void> {
   const { recorder } = context
@@ -134,15 +121,15 @@ export function* runPartitionOperation(context: ClientContext, admin: Admin, ope
     case 'delete-records': {
       const { topic, partition, before } = operation
       const invoked = recorder.invoke('delete-records', { topic, partition, before })
-      const unconfirmed = UNCONFIRMED_DELETIONS.of(context.outside).add(operation)
+      const unconfirmed = context.runState.unconfirmedDeletions.add(operation)
       const [result] = yield* admin.deleteRecords([{ topic, partition, beforeOffset: before }])
       if (result?.ok === true) {
         unconfirmed.delete(operation)
-        CONFIRMED_DELETIONS.of(context.outside).add({
+        context.runState.confirmedDeletions.add({
           topic,
           partition,
           before: before < 0 ? result.value : before,
-          sendIds: new Set(BEGUN_SENDS.in(context.outside)),
+          sendIds: new Set(context.runState.begunSends),
         })
       }
       finish(invoked, result)
@@ -173,7 +160,7 @@ export function* runPartitionOperation(context: ClientContext, admin: Admin, ope
 function* recreateTopic(context: ClientContext, admin: Admin, topic: string): Task<void> {
   const spec = context.topics.find(({ name }) => name === topic)
   if (spec === undefined) return
-  const deletions = CONFIRMED_DELETIONS.in(context.outside)
+  const deletions = context.runState.confirmedDeletions
   const formerDeletions = [...deletions].filter(deletion => deletion.topic === topic)
   const deleted = context.recorder.invoke('delete-topic', { topic })
   const [described] = yield* admin.describeTopics([topic])

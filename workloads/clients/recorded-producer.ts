@@ -8,14 +8,11 @@ import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
 import type { TopicSpec } from '../../src/config/workload.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ClientContext } from '../contract.ts'
-import { BEGUN_SENDS } from './partition-operations.ts'
 import { asSent, encodeRecord, type PayloadOf } from './records.ts'
 import { acknowledgedLogName } from './topic-incarnations.ts'
 import { UpstreamProducer } from './upstream-producer.ts'
 import type { ProducerRecord } from '../../src/kafka/client/producer/producer.ts'
 import type { SendResult } from '../../src/kafka/client/producer/send-result.ts'
-import { FILLERS, UNPLANNED_ABORT } from '../outside.ts'
-import { REPEATED_EVENTS } from './repeated-events.ts'
 
 export class RecordedProducer {
   private readonly context: ClientContext
@@ -36,7 +33,7 @@ export class RecordedProducer {
     this.producer = new UpstreamProducer(context, config, topic => isCompacted(topic, context.topics))
     this.name = (env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`) + suffix
     const deletesRecords = context.allOperations.some(({ f }) => f === 'delete-records')
-    this.begunSends = deletesRecords ? BEGUN_SENDS.of(context.outside) : undefined
+    this.begunSends = deletesRecords ? context.runState.begunSends : undefined
   }
 
   /** The result says whether the send has succeeded. */
@@ -72,7 +69,7 @@ export class RecordedProducer {
       headers: record.headers,
       ...(operation.ageMs !== undefined && { timestamp: context.env.wallClock() - operation.ageMs }),
     }
-    producer.sendFillers(message, FILLERS.in(context.outside)?.get(operation.id) ?? 0)
+    producer.sendFillers(message, context.runState.fillers?.get(operation.id) ?? 0)
     const sent = producer.send(message, operation.isAborted)
     sent.onSettled(() => {
       const result = sent.result()
@@ -81,7 +78,7 @@ export class RecordedProducer {
       else if (result.ok) invoked.info('acks=0')
       else if (result.definite) invoked.fail(result.error)
       else invoked.info(result.error)
-      if (!result.ok && context.facts.usesTransactions) UNPLANNED_ABORT.of(context.outside).isPossible = true
+      if (!result.ok && context.facts.usesTransactions) context.runState.unplannedAbort.isPossible = true
       if (result.ok) this.repeat(operation, { ...message, partition: result.partition }, result.offset)
       onResult(result)
     })
@@ -100,12 +97,12 @@ export class RecordedProducer {
   }
 
   private repeat({ id, repeatsAfterUs }: SendOperation, record: ProducerRecord, offset: number): void {
-    const { env, facts, outside } = this.context
+    const { env, facts, runState } = this.context
     if (repeatsAfterUs === undefined || offset < 0 || facts.conditions.repeatedEvents === undefined) return
     const done = new Future<void>()
     this.repeats.push(done)
     env.timer(repeatsAfterUs, () => {
-      REPEATED_EVENTS.of(outside).add(id, offset)
+      runState.repeatedEvents.add(id, offset)
       this.producer.send(record).onSettled(() => done.complete())
     })
   }

@@ -3,11 +3,8 @@
  * leave out one later copy of each, so the checker of the log still finds every duplicate that Kafka makes.
  */
 import type { Json } from '../../src/history/operation.ts'
-import { OutsideKey } from '../outside.ts'
 
-export const REPEATED_EVENTS = new OutsideKey('repeated-events', () => new RepeatedEvents())
-
-class RepeatedEvents {
+export class RepeatedEvents {
   /** By the id of the send, the offsets in its partition. */
   private readonly offsets = new Map<Json, { readonly original: number; copy?: number }>()
 
@@ -25,8 +22,8 @@ class RepeatedEvents {
     return known !== undefined && offset > known.original && offset === (known.copy ??= offset)
   }
 
-  /** Whether the drain has found a copy. */
-  hasCopy(id: number): boolean {
-    return this.offsets.get(id)?.copy !== undefined
+  /** The ids of the sends of which the drain has found a copy. */
+  get copied(): readonly number[] {
+    return [...this.offsets].flatMap(([id, { copy }]) => (copy === undefined ? [] : (id as number)))
   }
 }

@@ -3,25 +3,21 @@
  * final drain reads topics that were created, and does not wait for topics that were deleted.
  */
 import type { PlanOperation, TopicSpec } from '../../src/config/workload.ts'
-import { type Outside, OutsideKey, type ReadonlyOutside } from '../outside.ts'
+import type { RunState } from '../run-state.ts'
 
 export type TopicChange = Extract<
   PlanOperation,
   { readonly f: 'create-topic' | 'delete-topic' | 'create-partitions' | 'delete-records' | 'alter-config' }
 >
 
-const CHANGES = new OutsideKey<readonly TopicChange[]>('requested-changes', () => [])
-
-export const requestedChanges = (outside: ReadonlyOutside): readonly TopicChange[] => CHANGES.in(outside)
-
-export function requestChange(outside: Outside, change: TopicChange): void {
-  CHANGES.set(outside, [...requestedChanges(outside), change])
+export function requestChange(runState: RunState, change: TopicChange): void {
+  runState.requestedChanges = [...runState.requestedChanges, change]
 }
 
 /** Names of topics that may not exist at the end: a client has deleted them, or perhaps failed to create them. */
-export function uncertainTopics(outside: ReadonlyOutside): ReadonlySet<string> {
+export function uncertainTopics(runState: RunState): ReadonlySet<string> {
   return new Set(
-    requestedChanges(outside).flatMap(change =>
+    runState.requestedChanges.flatMap(change =>
       change.f === 'delete-topic' ? [change.topic] : change.f === 'create-topic' ? [change.spec.name] : [],
     ),
   )

@@ -20,8 +20,8 @@ const APART_MS = 250
 const AGREEING = 3
 
 /** Topics that need not exist at the end: a client deletes them, or its request to create them may have failed. */
-export function topicsThatMayBeGone({ operations, outside }: DrainContext): ReadonlySet<string> {
-  return new Set([...recreatedTopics(operations), ...uncertainTopics(outside)])
+export function topicsThatMayBeGone({ operations, runState }: DrainContext): ReadonlySet<string> {
+  return new Set([...recreatedTopics(operations), ...uncertainTopics(runState)])
 }
 
 /** Leaves out a missing topic if it may be gone, and waits for every other topic. */

@@ -11,7 +11,6 @@ import type { SendResult } from '../../src/kafka/client/producer/send-result.ts'
 import { fillerLike } from '../../src/kafka/protocol/records/filler.ts'
 import type { Env } from '../../src/simulator/api/env.ts'
 import type { ClientContext } from '../contract.ts'
-import { REDUCED_CONDITIONS } from '../outside.ts'
 
 /** The numbers of fillers before and after a record. Records take turns. */
 const GAPS = [
@@ -43,12 +42,16 @@ export class UpstreamProducer {
   private turn = 0
   private unacknowledgedBytes = 0
 
-  constructor({ env, facts, outside }: ClientContext, config: ProducerConfig, isCompacted = (_topic: string) => false) {
+  constructor(
+    { env, facts, runState }: ClientContext,
+    config: ProducerConfig,
+    isCompacted = (_topic: string) => false,
+  ) {
     this.env = env
     this.isCompacted = isCompacted
     const wantsGaps = facts.conditions.offsetGaps !== undefined
     this.hasGaps = wantsGaps && config.partitioner === 'default'
-    if (wantsGaps && !this.hasGaps) REDUCED_CONDITIONS.of(outside).offsetGaps = 0
+    if (wantsGaps && !this.hasGaps) runState.reducedConditions.offsetGaps = 0
     this.isTransactional = facts.usesTransactions === true && config.enableIdempotence
     this.config = this.isTransactional ? { ...config, transactionalId: `upstream-${env.node}` } : config
     this.producer = new Producer(env, this.config)

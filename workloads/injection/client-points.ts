@@ -12,10 +12,9 @@ import type { NamedTopic } from '../../src/kafka/wire/tap/log-names.ts'
 import { ConnectionTap, type Subscriber } from '../../src/kafka/wire/tap/tap.ts'
 import type { Env } from '../../src/simulator/api/env.ts'
 import type { Connection, Network } from '../../src/simulator/api/network.ts'
-import type { ClientContext } from '../contract.ts'
 import { afterDelay, FailingConnection } from './failing-connection.ts'
-import { POINT_SURVEY } from './point-survey.ts'
 import { topicLookup } from './topic-lookup.ts'
+import type { UserContext } from '../user/user-state.ts'
 
 const TRANSACTION: InjectionPoint = { name: 'database COMMIT', kind: 'write', protocol: 'database' }
 const COMMITS: readonly number[] = [ApiKey.OffsetCommit, ApiKey.TxnOffsetCommit, ApiKey.EndTxn, ApiKey.ShareAcknowledge]
@@ -28,7 +27,7 @@ const hasData = (records: Uint8Array | null): boolean =>
 export class ClientPoints {
   /** The environment of the process, with connections whose messages a fault can delay or drop. */
   readonly env: Env
-  private readonly context: ClientContext
+  private readonly context: UserContext
   private readonly fedTopics: readonly string[]
   private readonly topics: ReturnType<typeof topicLookup>
   private readsInput = false
@@ -41,7 +40,7 @@ export class ClientPoints {
   /** How often each write has come since the latest records or the latest commit. */
   private readonly writes = new Map<string, number>()
 
-  private constructor(context: ClientContext) {
+  private constructor(context: UserContext) {
     const { env, allOperations, logEnds } = context
     this.context = context
     this.fedTopics = [...new Set(allOperations.flatMap(one => (one.f === 'send' ? one.topic : [])))]
@@ -55,9 +54,9 @@ export class ClientPoints {
   }
 
   /** Returns undefined in a run that does not use injection points. */
-  static of(context: ClientContext): ClientPoints | undefined {
-    const { facts, outside } = context
-    return facts.awaitedPoints || POINT_SURVEY.in(outside) !== undefined ? new ClientPoints(context) : undefined
+  static of(context: UserContext): ClientPoints | undefined {
+    const { facts, runState } = context
+    return facts.awaitedPoints || runState.given.pointSurvey !== undefined ? new ClientPoints(context) : undefined
   }
 
   reads(topics: readonly string[] | RegExp): void {
@@ -157,13 +156,13 @@ export class ClientPoints {
   }
 
   private pass(phase: 'before' | 'after', point: InjectionPoint, occurrence: number, peer: string | null): void {
-    const { env, outside, stop } = this.context
+    const { env, runState, stop } = this.context
     const name = `${phase} ${point.name}`
     // Unlike the point of a service, the plain name stands for every occurrence, because the work may have no end.
     const occurrences = occurrence > 1 && occurrence <= MAX_OCCURRENCES ? [1, occurrence] : [1]
     const places = occurrences.map(one => ({ occurrence: one, feed: undefined }))
     // The requests with which a process leaves its group are no part of its work.
-    if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...point, name }, places, env.now())
+    if (!stop.isSettled) runState.given.pointSurvey?.add({ ...point, name }, places, env.now())
     const names = occurrences.map(one => pointName(name, one, undefined))
     env.observe({ kind: 'injection-point', names, isOfRecord: !isOfStart(point), peer })
   }

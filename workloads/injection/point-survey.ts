@@ -2,7 +2,6 @@
  * Collects the injection points that a user's code passes in its baseline (the run without faults), and merges
  * those that are equivalent. The sweep then aims faults at each of them.
  */
-import { optionalKey, type ReadonlyOutside } from '../outside.ts'
 import { type Micros, msToUs } from '../../src/base/time.ts'
 import {
   type InjectionPoint,
@@ -15,8 +14,7 @@ import {
   withoutGenerated,
 } from '../../src/config/injection-point.ts'
 import type { InputOperation } from '../../src/config/input.ts'
-
-export const POINT_SURVEY = optionalKey<PointSurvey>('service-point-survey')
+import type { UserState } from '../user/user-state.ts'
 
 /** Masks only the secrets of the service's project. The thread's secrets would depend on its earlier trials. */
 export type HideSecrets = (text: string) => string
@@ -31,8 +29,8 @@ interface Place {
   readonly step?: InputOperation | undefined
 }
 
-export function noteClockRead(outside: ReadonlyOutside): void {
-  const survey = POINT_SURVEY.in(outside)
+export function noteClockRead(runState: UserState): void {
+  const survey = runState.given.pointSurvey
   if (survey !== undefined) survey.readsClock = true
 }
 

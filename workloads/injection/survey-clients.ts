@@ -2,15 +2,14 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { SurveyedPoint, SurveyedPoints } from '../../src/config/injection-point.ts'
 import type { ControlRuns } from '../contract.ts'
-import { POINT_SURVEY, PointSurvey } from './point-survey.ts'
-import { CLIENT_SETTINGS } from '../user/scripts/client-settings.ts'
+import { PointSurvey } from './point-survey.ts'
+import type { UserRecord } from '../user/user-record.ts'
 
-export async function surveyClients(runs: ControlRuns, clients: number): Promise<SurveyedPoints> {
+export async function surveyClients(runs: ControlRuns<UserRecord>, clients: number): Promise<SurveyedPoints> {
   const survey = new PointSurvey()
   let extraRetryUs = 0
   try {
-    const { outside } = await runs.baseline(0, POINT_SURVEY.given(survey))
-    extraRetryUs = CLIENT_SETTINGS.in(outside).extraRetryUs
+    extraRetryUs = (await runs.baseline(0, { pointSurvey: survey })).extraRetryUs
   } catch (error) {
     // The trials meet the same mistake of the user, and report it with their seeds.
     if (!(error instanceof TrialError) || error.code === 'internal') throw error

@@ -18,21 +18,16 @@ import type { GroupMember } from '../clients/group-member.ts'
 import { type Instance, positionsAfter, recordOutputs, type PipelineSink, type PipelineStep, work } from './pipeline.ts'
 import { recordIfFenced, recordInit } from '../clients/recorded-fencing.ts'
 import { encodeRecord, type PayloadOf } from '../clients/records.ts'
-import { type Outside, OutsideKey } from '../outside.ts'
+import type { BuiltInState } from '../built-in-state.ts'
 
 const RETRY_MS = 50
 /** How often `initTransactions`, or a commit with an unknown outcome, is retried before the instance restarts. */
 const RETRIES = 40
 /** Header of an output that identifies its input. */
 const FROM = 'from'
-const LAST_OUTPUT_ID = new OutsideKey('outputs', () => 1_000_000_000)
 
-/**
- * Ids of outputs: unique in a trial, and beyond the ids of other operations. The last id is kept in `outside`, which
- * outlives a crash of the instance.
- */
-export function nextOutputId(outside: Outside): number {
-  return LAST_OUTPUT_ID.set(outside, LAST_OUTPUT_ID.in(outside) + 1)
+export function nextOutputId(runState: BuiltInState): number {
+  return ++runState.lastOutputId
 }
 
 /** Key, value and headers of a record's output: the same key, an id of its own, and a reference to the input. */
@@ -112,11 +107,11 @@ export class CopySink implements PipelineSink {
   }
 
   *process(records: readonly ConsumerRecord[], member: GroupMember): Task<PipelineStep> {
-    const { recorder, name, outside } = this.instance
+    const { recorder, name, runState } = this.instance
     const { topic, partitions } = this.output
     const copies = records.map((record): CopiedRecord => ({
       partition: record.partition % partitions,
-      id: nextOutputId(outside),
+      id: nextOutputId(runState),
       record,
     }))
     const opened = [...recordOutputs(recorder, records)]

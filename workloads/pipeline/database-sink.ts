@@ -14,7 +14,7 @@ import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import { type Instance, positionsAfter, recordOutputs, type PipelineSink, type PipelineStep, work } from './pipeline.ts'
 import { SqlDatabase, type SqlTransaction } from '../clients/databases/sql-database.ts'
-import { OutsideKey } from '../outside.ts'
+import type { BuiltInState } from '../built-in-state.ts'
 
 export type Ordering = 'in-database' | 'commit-after' | 'commit-before'
 
@@ -22,7 +22,8 @@ const SCHEMA = `
   CREATE TABLE outputs (id INTEGER PRIMARY KEY, source TEXT NOT NULL, source_offset INTEGER NOT NULL);
   CREATE TABLE positions (source TEXT PRIMARY KEY, next_offset INTEGER NOT NULL);
 `
-export const OUTBOX = new OutsideKey('outbox', () => new SqlDatabase(SCHEMA))
+
+export const outboxOf = (runState: BuiltInState): SqlDatabase => (runState.outbox ??= new SqlDatabase(SCHEMA))
 
 /** `[topic-partition, offset]` of the input of each output; an input with several outputs appears several times. */
 export function outputsOf(database: SqlDatabase): Json[] {
@@ -35,8 +36,8 @@ export function outputsOf(database: SqlDatabase): Json[] {
 class Overtaken extends Error {}
 
 export function databaseSink(instance: Instance, ordering: Ordering): PipelineSink {
-  const { env, recorder, outside } = instance
-  const database = OUTBOX.of(outside)
+  const { env, recorder, runState } = instance
+  const database = outboxOf(runState)
   /** Positions as this instance last saw them. A row with another position was moved by another instance. */
   const seen = new Map<string, number>()
 

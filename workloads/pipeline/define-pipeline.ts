@@ -15,13 +15,14 @@ import { runClient } from '../clients/client-script.ts'
 import { drainTopics } from '../clients/drain.ts'
 import { plainName, plainPayload } from '../clients/records.ts'
 import { hasTransactions, runTransactions } from '../clients/transact.ts'
-import type { ClientContext, DrainContext, DrainResult } from '../contract.ts'
+import type { DrainContext, DrainResult } from '../contract.ts'
 import { inputOf } from './copy-sink.ts'
 import { drawPipeline, type PipelinePlans } from './draw-pipeline.ts'
 import { finishImport, runImportJob } from './import-job.ts'
 import { Interruptions } from './interruptions.ts'
 import { inputKey, type Instance, runInstance, type PipelineSink, untilProcessed } from './pipeline.ts'
 import type { BuiltInWorkload } from '../kinds.ts'
+import type { BuiltInContext, BuiltInState } from '../built-in-state.ts'
 
 export type Semantics = 'exactly-once' | 'at-least-once' | 'at-most-once'
 
@@ -36,7 +37,7 @@ export interface PipelineDefinition extends PipelinePlans {
    * Returns, for each committed output, the input from which it was made. `read`: these inputs for the outputs that the
    * drain has read from topics. A sink that writes to no topic ignores `read` and returns what it has stored itself.
    */
-  readonly outputsAtLast: (context: DrainContext, read: readonly Json[]) => readonly Json[]
+  readonly outputsAtLast: (context: DrainContext<BuiltInState>, read: readonly Json[]) => readonly Json[]
 }
 
 export function definePipeline(pipeline: PipelineDefinition): BuiltInWorkload {
@@ -79,13 +80,13 @@ function subjectsOf(pipeline: PipelineDefinition, finding: Finding, topics: read
   }
 }
 
-function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<void> {
+function* runApp(pipeline: PipelineDefinition, context: BuiltInContext): Task<void> {
   if (hasTransactions(context)) return yield* runTransactions(context, plainPayload)
-  const { env, spec, recorder, stop, outside, topics } = context
+  const { env, spec, recorder, stop, runState, topics } = context
   const run = context.operations.find(({ f }) => f === 'run')
   if (spec.kind !== 'app' || run?.f !== 'run') return
   if (run.script === IMPORT.script) return yield* runImportJob(context, spec, run)
-  const interruptions = new Interruptions(env, outside, run)
+  const interruptions = new Interruptions(env, runState, run)
   if (run.at > 0) yield* env.sleep(run.at).wait()
   const end = run.forUs === undefined ? Number.POSITIVE_INFINITY : env.now() + run.forUs
   const name = env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`
@@ -93,7 +94,7 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
     env,
     recorder,
     name,
-    outside,
+    runState,
     sendsGroupMetadata: spec.withoutGroupMetadata !== true,
     input: pipeline.input,
     payload: plainPayload,
@@ -122,11 +123,11 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
 /** Runs a last instance until the whole input is processed. Returns the end offsets reached, by partition. */
 function* processRest(
   pipeline: PipelineDefinition,
-  context: DrainContext,
+  context: DrainContext<BuiltInState>,
   instanceName: string,
 ): Task<ReadonlyMap<number, number>> {
   const ends = new Map<number, number>()
-  const { env, recorder, topics, clients, bootstrapServers, outside } = context
+  const { env, recorder, topics, clients, bootstrapServers, runState } = context
   const app = clients.find(({ kind }) => kind === 'app')
   const input = topics.find(({ name }) => name === pipeline.input)
   if (app?.kind !== 'app' || input === undefined) return ends
@@ -137,7 +138,7 @@ function* processRest(
     env,
     recorder,
     name: instanceName,
-    outside,
+    runState,
     sendsGroupMetadata: app.withoutGroupMetadata !== true,
     input: pipeline.input,
     payload: plainPayload,
@@ -168,7 +169,7 @@ function* processRest(
  */
 function* processAndRead(
   pipeline: PipelineDefinition,
-  context: DrainContext,
+  context: DrainContext<BuiltInState>,
 ): Task<{ readonly result: DrainResult; readonly records: readonly ConsumerRecord[] }> {
   for (let round = 1; ; round++) {
     const ends = yield* processRest(pipeline, context, round === 1 ? 'last' : `last-${round}`)
@@ -180,7 +181,7 @@ function* processAndRead(
   }
 }
 
-function* drain(pipeline: PipelineDefinition, context: DrainContext): Task<DrainResult> {
+function* drain(pipeline: PipelineDefinition, context: DrainContext<BuiltInState>): Task<DrainResult> {
   const { result, records } = yield* processAndRead(pipeline, context)
   const { recorder } = context
   const inputs = new Set<string>()

@@ -10,7 +10,6 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
-import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import {
   commitProcessed,
@@ -22,15 +21,11 @@ import {
   type PipelineStep,
   work,
 } from './pipeline.ts'
-import { OutsideKey } from '../outside.ts'
-
-/** Processed records in order, with repetitions. They are kept in `outside`, which outlives a crash of the instance. */
-export const DELIVERED = new OutsideKey<Json[]>('delivered', () => [])
 
 /** `process` always returns `on`: after a failed commit, too, the instance continues with its next poll. */
 export function deliverySink(instance: Instance): PipelineSink {
-  const { recorder, outside, consumer } = instance
-  const delivered = DELIVERED.of(outside)
+  const { recorder, runState, consumer } = instance
+  const { delivered } = runState
   /** Processes records. They count as processed only after the work: a crash during the work has processed nothing. */
   function* workOn(records: readonly ConsumerRecord[]): Task<void> {
     const opened = recordOutputs(recorder, records)

@@ -22,13 +22,13 @@ export function idempotentCopySink(
   instance: Instance,
   output: { readonly topic: string; readonly partitions: number },
 ): PipelineSink {
-  const { env, recorder, name, outside, payload } = instance
+  const { env, recorder, name, runState, payload } = instance
   const producer = new Producer(env, { ...DEFAULT_PRODUCER_CONFIG, ...instance.producer })
   return {
     *process(records: readonly ConsumerRecord[], member: GroupMember): Task<PipelineStep> {
       const opened = recordOutputs(recorder, records)
       const sent = records.map(record => {
-        const id = nextOutputId(outside)
+        const id = nextOutputId(runState)
         const partition = record.partition % output.partitions
         const invoked = recorder.invoke('send', [['send', `${output.topic}-${partition}`, id]], { producer: name })
         const acknowledged = producer.send({ topic: output.topic, partition, ...encodeOutput(id, record, payload) })

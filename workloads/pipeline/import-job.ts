@@ -12,12 +12,12 @@ import { type ClientSpec, IMPORT, type PlanOperation } from '../../src/config/wo
 import type { Json } from '../../src/history/operation.ts'
 import { settledTopics } from '../clients/settled-topics.ts'
 import { logName } from '../clients/topic-incarnations.ts'
-import type { ClientContext, DrainContext } from '../contract.ts'
-import { DELIVERED } from './delivery-sink.ts'
+import type { DrainContext } from '../contract.ts'
+import type { BuiltInContext, BuiltInState } from '../built-in-state.ts'
 
 type App = Extract<ClientSpec, { readonly kind: 'app' }>
 type Run = Extract<PlanOperation, { readonly f: 'run' }>
-type Place = Pick<ClientContext, 'env' | 'recorder' | 'outside'>
+type Place = Pick<BuiltInContext, 'env' | 'recorder' | 'runState'>
 
 const POLL_MS = 300
 const BY_ID: ReadonlySet<string> = new Set([IMPORT.topic])
@@ -38,15 +38,15 @@ function* poll(consumer: Consumer): Task<readonly ConsumerRecord[]> {
   }
 }
 
-function note({ recorder, outside }: Place, records: readonly ConsumerRecord[]): void {
+function note({ recorder, runState }: Place, records: readonly ConsumerRecord[]): void {
   for (const record of records) {
     recorder.invoke('output', keyOf(record)).ok(null)
-    DELIVERED.of(outside).push(keyOf(record))
+    runState.delivered.push(keyOf(record))
   }
 }
 
 /** The work on a poll and the pause between two runs both last `workUs`. */
-export function* runImportJob(context: ClientContext, spec: App, { at, workUs = 0 }: Run): Task<void> {
+export function* runImportJob(context: BuiltInContext, spec: App, { at, workUs = 0 }: Run): Task<void> {
   const { env, stop } = context
   yield* env.sleep(at).wait()
   while (!stop.isSettled) {
@@ -67,8 +67,11 @@ export function* runImportJob(context: ClientContext, spec: App, { at, workUs = 
  * The last run, which goes on to the end of the topic. `read`: the records that the drain has found there. Returns the
  * inputs that must have been processed.
  */
-export function* finishImport(context: DrainContext, read: readonly ConsumerRecord[]): Task<readonly Json[]> {
-  const { env, clients, bootstrapServers, outside } = context
+export function* finishImport(
+  context: DrainContext<BuiltInState>,
+  read: readonly ConsumerRecord[],
+): Task<readonly Json[]> {
+  const { env, clients, bootstrapServers, runState } = context
   const spec = clients.find(client => client.kind === 'app' && client.consumer.groupId === IMPORT.group)
   const last = read.at(-1)
   if (spec?.kind !== 'app' || last === undefined) return []
@@ -87,7 +90,7 @@ export function* finishImport(context: DrainContext, read: readonly ConsumerReco
   } while (consumer.currentPosition(IMPORT.topic, 0) !== last.offset + 1 && !records.some(isAfterLast))
   consumer.close()
   const inputs = read.filter(({ topicId }) => topicId === last.topicId).map(keyOf)
-  const processed = new Set(DELIVERED.of(outside).map(key => JSON.stringify(key)))
+  const processed = new Set(runState.delivered.map(key => JSON.stringify(key)))
   if (inputs.some(key => !processed.has(JSON.stringify(key))))
     env.observe({ kind: 'mark', name: 'recreated-topic-records-skipped' })
   return inputs

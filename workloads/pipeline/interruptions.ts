@@ -4,25 +4,23 @@ import type { Micros } from '../../src/base/time.ts'
 import type { Period } from '../../src/config/workload.ts'
 import type { Env } from '../../src/simulator/api/env.ts'
 import type { GroupMember } from '../clients/group-member.ts'
-import { type Outside, OutsideKey } from '../outside.ts'
+import type { BuiltInState } from '../built-in-state.ts'
 
 /** No topic has this name, so the group assigns nothing to a member that subscribes to it. */
 const OTHER_TOPIC = 'not-created-yet'
-/** How often any instance has changed its subscription. */
-const CHANGES = new OutsideKey('subscription changes', () => 0)
 
 type Periods = { readonly [name in 'busy' | 'elsewhere' | 'paused' | 'unsubscribed']?: Period }
 
 export class Interruptions {
   private readonly env: Env
-  private readonly outside: Outside
+  private readonly runState: BuiltInState
   private readonly begin: Micros
   private readonly periods: Periods
 
   /** The periods count from now. */
-  constructor(env: Env, outside: Outside, periods: Periods) {
+  constructor(env: Env, runState: BuiltInState, periods: Periods) {
     this.env = env
-    this.outside = outside
+    this.runState = runState
     this.begin = env.now()
     this.periods = periods
   }
@@ -50,12 +48,12 @@ export class Interruptions {
     if (busyUs > 0) yield* this.stayBusy(busyUs)
     const wanted = this.restOf(this.periods.elsewhere) > 0 ? [OTHER_TOPIC] : topics
     if (member.topics.join() === wanted.join()) return
-    CHANGES.set(this.outside, this.changes + 1)
+    this.runState.subscriptionChanges++
     member.subscribe(wanted)
   }
 
   private get changes(): number {
-    return CHANGES.in(this.outside)
+    return this.runState.subscriptionChanges
   }
 
   private *stayBusy(busyUs: Micros): Task<void> {

@@ -20,7 +20,7 @@ import type { ClientRecorder, DrainContext, OpenOperation } from '../contract.ts
 import { commitRecorded, commitRecordedAsync, GroupMember } from '../clients/group-member.ts'
 import type { PayloadOf } from '../clients/records.ts'
 import type { Interruptions } from './interruptions.ts'
-import type { Outside } from '../outside.ts'
+import type { BuiltInState } from '../built-in-state.ts'
 
 /** One instance of an application. */
 export interface Instance {
@@ -31,7 +31,7 @@ export interface Instance {
   readonly producer: Partial<ProducerConfig>
   readonly consumer: Partial<ConsumerConfig>
   /** What outlives a crash of the instance: the external database, and the last id of an output. */
-  readonly outside: Outside
+  readonly runState: BuiltInState
   /** Transactions commit offsets with the instance's membership, not only with the group id. */
   readonly sendsGroupMetadata: boolean
   readonly input: string
@@ -210,7 +210,7 @@ function* rewind(sink: PipelineSink, member: GroupMember): Task<boolean> {
  * of the input in `knownEnds`, by partition number.
  */
 export function untilProcessed(
-  { env, bootstrapServers, awaits, awaitsOffsets }: DrainContext,
+  { env, bootstrapServers, awaits, awaitsOffsets }: DrainContext<BuiltInState>,
   group: string,
   input: TopicPartition[],
   timeouts: object,

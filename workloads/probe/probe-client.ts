@@ -13,8 +13,8 @@ import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { AdminResult } from '../../src/kafka/client/admin/admin-call.ts'
 import { RecordedProducer } from '../clients/recorded-producer.ts'
 import { plainPayload } from '../clients/records.ts'
-import type { ClientContext, ClientRecorder } from '../contract.ts'
-import { OutsideKey } from '../outside.ts'
+import type { ClientRecorder } from '../contract.ts'
+import type { BuiltInContext } from '../built-in-state.ts'
 
 type ProbeOperation = Extract<PlanOperation, { f: 'probe' }>
 
@@ -26,10 +26,7 @@ const RETRY_US = 1_000 * US_PER_MS
 /** The ids of the records of a probe begin at this multiple of its own id. */
 const IDS_OF_PROBE = 1_000_000
 
-/** Each group that has committed, with its partition of the offsets topic. */
-export const PROBED_GROUPS = new OutsideKey('probed-groups', () => new Map<string, string>())
-
-export function* runProbe(context: ClientContext): Task<void> {
+export function* runProbe(context: BuiltInContext): Task<void> {
   const { env, operations, topics, stop } = context
   const [probe] = operations
   const topic = topics.find(({ name }) => probe?.f === 'probe' && name === probe.topic)
@@ -42,7 +39,7 @@ export function* runProbe(context: ClientContext): Task<void> {
   yield* close()
 }
 
-function* repeat({ env, stop }: ClientContext, { everyUs, bursts }: ProbeOperation, write: Write): Task<void> {
+function* repeat({ env, stop }: BuiltInContext, { everyUs, bursts }: ProbeOperation, write: Write): Task<void> {
   const begin = env.now()
   const pauseAfter = (isSuccess: boolean): Micros => {
     const now = env.now() - begin
@@ -58,7 +55,7 @@ interface Writer {
   close(): Task<void>
 }
 
-function sender(context: ClientContext, { id, topic, client }: ProbeOperation): Writer {
+function sender(context: BuiltInContext, { id, topic, client }: ProbeOperation): Writer {
   let probe = ''
   const recorder: ClientRecorder = {
     invoke: (f, value, extra) => context.recorder.invoke(f, value, { ...extra, probe }),
@@ -74,7 +71,7 @@ function sender(context: ClientContext, { id, topic, client }: ProbeOperation): 
   }
 }
 
-function coordinatorClient(context: ClientContext, topic: TopicSpec): Writer {
+function coordinatorClient(context: BuiltInContext, topic: TopicSpec): Writer {
   const { env, spec, stop } = context
   // The final read may overtake a call that is still under way, so a response that comes so late counts as none.
   const recorder: ClientRecorder = {
@@ -126,9 +123,9 @@ export function* fetchOffset(admin: Admin, group: string): Task<AdminResult<numb
 }
 
 /** A further commit would hide the loss of an earlier one, so a group that seems to have lost one commits no more. */
-function committer({ recorder, outside }: ClientContext, admin: Admin, topic: TopicSpec, partition: number): Write {
+function committer({ recorder, runState }: BuiltInContext, admin: Admin, topic: TopicSpec, partition: number): Write {
   const probe = partitionName(topic.name, partition)
-  const groups = PROBED_GROUPS.of(outside)
+  const groups = runState.probedGroups
   let group = idIn(topic, partition)
   let offset = 0
   let acknowledged = 0

@@ -15,8 +15,9 @@ import type { TopicDescription } from '../../src/kafka/client/admin/topic-calls.
 import { drainTopics } from '../clients/drain.ts'
 import { plainName } from '../clients/records.ts'
 import type { ClientRecorder, DrainContext, DrainResult } from '../contract.ts'
-import { fence, fetchOffset, PROBED_GROUPS, runProbe } from './probe-client.ts'
+import { fence, fetchOffset, runProbe } from './probe-client.ts'
 import type { BuiltInWorkload } from '../kinds.ts'
+import type { BuiltInState } from '../built-in-state.ts'
 
 /** The plans of this workload give the final read at least twice as long. */
 export const PATIENCE_US = 90 * US_PER_SECOND
@@ -34,7 +35,7 @@ export const probe: BuiltInWorkload = {
 }
 
 /** A topic may be gone, or stay without a leader. That must not keep the other topics from being read. */
-function* drain(context: DrainContext): Task<DrainResult> {
+function* drain(context: DrainContext<BuiltInState>): Task<DrainResult> {
   const { env, topics, bootstrapServers } = context
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, clientId: 'drain', bootstrapServers })
   const states = yield* awaitLeaders(context, admin)
@@ -52,7 +53,7 @@ function* drain(context: DrainContext): Task<DrainResult> {
 }
 
 /** A broker that has just started may know no topics and no leaders yet, so only their lasting absence counts. */
-function* awaitLeaders({ env, topics }: DrainContext, admin: Admin): Task<Map<string, TopicState>> {
+function* awaitLeaders({ env, topics }: DrainContext<BuiltInState>, admin: Admin): Task<Map<string, TopicState>> {
   const deadline = env.now() + PATIENCE_US
   for (;;) {
     const cluster = yield* admin.describeCluster()
@@ -71,14 +72,18 @@ function stateOf(topic: TopicDescription | undefined): TopicState {
 }
 
 /** @returns false if a coordinator has not responded */
-function* readCoordinators({ recorder, outside }: DrainContext, admin: Admin, topic: TopicSpec): Task<boolean> {
+function* readCoordinators(
+  { recorder, runState }: DrainContext<BuiltInState>,
+  admin: Admin,
+  topic: TopicSpec,
+): Task<boolean> {
   const final: ClientRecorder = { invoke: (f, value, extra) => recorder.invoke(f, value, { ...extra, drain: true }) }
   if (topic.name !== OFFSETS_TOPIC) {
     for (let partition = 0; partition < topic.partitions; partition++)
       if (!(yield* fence(admin, final, topic, partition))) return false
     return true
   }
-  for (const [group, partition] of PROBED_GROUPS.in(outside)) {
+  for (const [group, partition] of runState.probedGroups) {
     const invoked = final.invoke('fetch', [group, null], { probe: partition })
     const fetched = yield* fetchOffset(admin, group)
     if (!fetched.ok) {

@@ -14,13 +14,12 @@ import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/con
 import { type GivenSettings, limitReplicas } from '../../src/config/given-settings.ts'
 import { givenOnly } from '../../src/config/client-problems.ts'
 import { runClient } from '../clients/client-script.ts'
-import { UNUSED_FACTOR } from './scripts/topic-changes.ts'
 import { SqlDatabase } from '../clients/databases/sql-database.ts'
-import type { ClientContext, UserCode, Workload } from '../contract.ts'
+import type { UserCode, Workload } from '../contract.ts'
 import { surveyClients } from '../injection/survey-clients.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition, checkGenerator } from './scripts/definition-problems.ts'
-import { SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
+import type { UserCheck } from './scripts/finished-trial.ts'
 import {
   drainForUser,
   drawSends,
@@ -33,15 +32,11 @@ import {
 } from './fed-topics.ts'
 import { type ClusterDefinition, givenClusterOf } from './given-cluster.ts'
 import type { NemesisContext } from './nemesis-context.ts'
-import { checkCrashes, compareCrashes } from './operations/crashes.ts'
 import { codeOfDefinition } from './definition-code.ts'
-import { userResult } from './user-result.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
-import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import type { PipelineChecker } from './scripts/pipeline-checker.ts'
 import { callingFile, folderOfFile } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
-import type { Outside } from '../outside.ts'
 import {
   type HistoryChecker,
   type NamedChecker,
@@ -49,8 +44,8 @@ import {
   needsClientEnds,
   trialCheckers,
 } from './scripts/history-checkers.ts'
-import { recordedStats, withoutRecorded } from './scripts/run-checkers.ts'
-import { compareResults, runUserCheck, runUserCheckers } from './scripts/user-check.ts'
+import { withoutRecorded } from './scripts/run-checkers.ts'
+import { runUserCheck, runUserCheckers } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/runtime/built-ins.ts'
@@ -65,9 +60,15 @@ import {
 import { drawOperations } from './operations/generate.ts'
 import { clientScript } from './operations/client-script.ts'
 import { needsCleanElections } from './required-settings.ts'
-import { compareRecovery, recoveryVerdict } from './operations/recovery.ts'
 import { withRecheck } from './scripts/recheck.ts'
 import { refuserFor } from '../../src/definition/refusal.ts'
+import type { ScriptWorkload } from '../kinds.ts'
+import { type UserContext, UserState } from './user-state.ts'
+import { recordScripts } from './record-user.ts'
+import { suiteReferences, type SuiteReferences } from './suite-references.ts'
+import { scriptVerdict } from './user-result.ts'
+import type { RunSettings } from '../run-state.ts'
+import type { ScriptRecord } from './user-record.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -208,7 +209,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
   // Workers on other machines compare definitions, and so also what the files of the cluster say.
   const withCluster = { ...definition, described: given.cluster }
   const userCode = { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 }
-  return {
+  const workload: ScriptWorkload<ScriptTypes> = {
     kind: 'script',
     name,
     definition: given.cluster === undefined ? definition : withCluster,
@@ -224,7 +225,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
       drainForUser(
         context,
         workloadPayload(definition, context.operations),
-        SCRIPT_ACTIVITY.in(context.outside).transactionalIds,
+        context.runState.scriptActivity.transactionalIds,
       ),
     checkers: trialCheckers(definition.checkers),
     ...(checksOperations && { kafkaHistory: withoutRecorded }),
@@ -232,23 +233,22 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     needsCleanElections: needsCleanElections(definition.requires),
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
     userCode: withRecheck(userCode, definition),
-    async runUserCheck(history, outside) {
-      await runUserCheck(definition, history, outside)
-      await runUserCheckers(definition, history, outside)
-    },
+    createState: settings => new UserState(settings, userCode.hosts),
+    record: recordScripts,
+    runUserCheck: async (trial, runState) =>
+      runUserCheckers(definition, trial, await runUserCheck(definition, trial, runState)),
     recordsClientEnds: needsClientEnds(definition.checkers),
-    async compare(trial, runs) {
-      await compareResults(trial, runs)
-      if (hasGenerator(definition)) await compareRecovery(trial, runs)
-      await compareCrashes(trial, runs)
-    },
-    check(history, context, outside) {
-      const crashes = checkCrashes(outside, userCode)
-      const notes = [UNUSED_FACTOR.in(outside) ?? [], crashes.notes, recoveryVerdict(outside).notes].flat()
-      const result = userResult(definition, context, outside, crashes.findings)
-      return { ...result, ...recordedStats(history, outside), ...(notes.length > 0 && { notes }) }
-    },
+    compare: suiteReferences,
+    check: (trial, references) => scriptVerdict({ definition, folder: surroundings.folder }, trial, references),
   }
+  return workload
+}
+
+interface ScriptTypes {
+  readonly settings: RunSettings
+  readonly state: UserState
+  readonly record: ScriptRecord
+  readonly references: SuiteReferences
 }
 
 /** Lists the clients of a generator among `clients`, so that they get machines and faults as the others do. */
@@ -340,7 +340,7 @@ function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<W
 
 function* runOwnScript(
   definition: WorkloadDefinition,
-  context: ClientContext,
+  context: UserContext,
   surroundings: ScriptSurroundings,
 ): Task<void> {
   const run = context.operations.find(operation => operation.f === 'run')!
@@ -353,15 +353,15 @@ function* runOwnScript(
       `workload '${definition.name}' has no client '${run.script}'`,
       'the plan was made with another version of the workload',
     )
-  openSql(definition, context.outside)
+  openSql(definition, context.runState)
   yield* runScript(run.script, script, context, surroundings)
 }
 
 /** Creates the SQL database when the first client starts. @throws TrialError('config') when the schema has an error */
-function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
-  if (schema === undefined || SQL_DATABASE.in(outside) !== undefined) return
+function openSql({ name, schema }: WorkloadDefinition, runState: UserState): void {
+  if (schema === undefined || runState.sqlDatabase !== undefined) return
   try {
-    SQL_DATABASE.set(outside, new SqlDatabase(schema))
+    runState.sqlDatabase = new SqlDatabase(schema)
   } catch (error) {
     const what = isError(error) ? error.message : String(error)
     throw new TrialError('config', `the schema of workload '${name}' has an error: ${what}`, 'it is SQL of SQLite')

@@ -14,15 +14,14 @@ import type { DrainContext, DrainResult, UserCode } from '../contract.ts'
 import { drainTopics, type IsolationLevel } from '../clients/drain.ts'
 import { endTransactions } from '../clients/end-transactions.ts'
 import { isOfPlan, type PayloadOf, type ReadRecord, valueOf } from '../clients/records.ts'
-import { requestedChanges, withCreated } from '../clients/requested-changes.ts'
+import { withCreated } from '../clients/requested-changes.ts'
 import { recreatedTopics } from '../clients/topic-incarnations.ts'
 import { clientHost, KEEPS_RECORDS, operationCount } from '../draft-parts.ts'
-import { DRAINED_LOG, DrainedLog } from './scripts/finished-trial.ts'
+import { DrainedLog } from './scripts/finished-trial.ts'
 import { isFiller } from '../../src/kafka/protocol/records/filler.ts'
-import { EXPIRED_INPUT } from './expired-records.ts'
 import { partitionName } from '../../src/base/names/partition-name.ts'
-import { REPEATED_EVENTS } from '../clients/repeated-events.ts'
 import { toFeed } from '../../src/config/input.ts'
+import type { UserState } from './user-state.ts'
 
 export interface UserTopic {
   readonly name: string
@@ -137,7 +136,7 @@ export interface UserDrainOptions {
   /** Default: read_committed if there are transactional ids. */
   readonly isolationLevel?: IsolationLevel
   /** Further topics to read. Only `onRecord` gets their records, so the user's check does not see them. */
-  readonly furtherTopics?: DrainContext['topics']
+  readonly furtherTopics?: DrainContext<UserState>['topics']
   /** Called with each record of all topics. */
   onRecord?(record: ConsumerRecord): void
 }
@@ -147,13 +146,13 @@ export interface UserDrainOptions {
  * the user knows which records the user's clients should have sent.
  */
 export function* drainForUser(
-  context: DrainContext,
+  context: DrainContext<UserState>,
   payload: PayloadOf,
   transactionalIds: ReadonlySet<string>,
   { isFed = () => true, onRecord, isolationLevel, furtherTopics = [] }: UserDrainOptions = {},
 ): Task<DrainResult> {
-  const { outside, clients } = context
-  const changes = requestedChanges(outside)
+  const { runState, clients } = context
+  const changes = runState.requestedChanges
   const operations = [...context.operations, ...changes]
   const topics = withCreated(context.topics, changes)
   // The drain takes its timeouts from the first client. Those of consumers fit the cluster, but `producerConfig` may
@@ -169,9 +168,9 @@ export function* drainForUser(
     ...topics.map(({ name }) => name),
     ...operations.flatMap(operation => (operation.f === 'create-topic' ? [operation.spec.name] : [])),
   ])
-  DRAINED_LOG.set(outside, log)
+  runState.drainedLog = log
   const recreated = recreatedTopics(operations)
-  const repeated = REPEATED_EVENTS.in(outside)
+  const repeated = runState.repeatedEvents
   const nameOf = (record: ReadRecord) => (isOfPlan(record) && isFed(record) ? valueOf(record, payload) : undefined)
   const isCopy = (record: ReadRecord) => repeated.exist && repeated.isCopy(nameOf(record) ?? null, record.offset)
   const additions = context.operations.filter(operation => operation.f === 'create-partitions')
@@ -183,7 +182,7 @@ export function* drainForUser(
     else if (!furtherTopics.some(({ name }) => name === record.topic)) log.take(record, payload, recreated)
     onRecord?.(record)
   }
-  const expired = EXPIRED_INPUT.in(outside)
+  const expired = runState.expiredInput
   for (const records of expired.values()) records.forEach(take)
   const result = yield* drainTopics(
     own,

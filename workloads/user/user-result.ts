@@ -1,31 +1,45 @@
 /** Gives the verdict of a user's workload on its own clients, from its checks and from how the clients have ended. */
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
-import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
-import { coded, reasonIn, unknownResult, withReason } from '../../checkers/verdict.ts'
-import type { ReadonlyOutside } from '../outside.ts'
+import type { CheckResult } from '../../checkers/contract.ts'
+import { coded, reasonIn, type UnknownReason, unknownResult, withReason } from '../../checkers/verdict.ts'
 import type { WorkloadDefinition } from './define-workload.ts'
-import { OPERATION_PROGRESS } from './operations/progress.ts'
 import { recoveryVerdict } from './operations/recovery.ts'
 import { DEFAULT_REQUIRES } from './required-settings.ts'
-import { checkFindings, DRAINED_LOG, type UserFinding } from './scripts/finished-trial.ts'
-import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
-import { userVerdict } from './scripts/user-check.ts'
+import { checkFindings, type UserFinding } from './scripts/finished-trial.ts'
+import { userVerdict, withComparedResults } from './scripts/user-check.ts'
+import type { ScriptRecord } from './user-record.ts'
+import type { SuiteReferences } from './suite-references.ts'
+import { checkCrashes } from './operations/crashes.ts'
+import { recordedStats } from './scripts/run-checkers.ts'
 
-/** @param ofCrashes the findings about processes that have died */
-export function userResult(
+/** @param folder the folder from which findings name the user's files */
+export function scriptVerdict(
+  { definition, folder }: { readonly definition: WorkloadDefinition; readonly folder: string },
+  record: ScriptRecord,
+  references: SuiteReferences = {},
+): CheckResult {
+  const trial = withComparedResults(record, references)
+  const crashes = checkCrashes(trial, references, folder)
+  const recovery = recoveryVerdict(trial, references)
+  const notes = [trial.unusedFactor ?? [], crashes.notes, recovery.notes].flat()
+  const ofClients = { findings: [...crashes.findings, ...recovery.findings], incomplete: recovery.incomplete }
+  const result = userResult(definition, trial, ofClients)
+  return { ...result, ...recordedStats(trial), ...(notes.length > 0 && { notes }) }
+}
+
+/** @param ofClients what the crashes and the recovery of the clients have shown */
+function userResult(
   definition: WorkloadDefinition,
-  context: CheckContext,
-  outside: ReadonlyOutside,
-  ofCrashes: readonly UserFinding[],
+  trial: ScriptRecord,
+  ofClients: { readonly findings: readonly UserFinding[]; readonly incomplete: UnknownReason | undefined },
 ): CheckResult {
   const { name: checker, requires = DEFAULT_REQUIRES, allowed = [] } = definition
   const unknown = (code: ReasonCode, reason: string) => unknownResult(checker, coded(code, reason))
-  if (!context.drained)
+  if (!trial.isDrained)
     return unknown('final-read-incomplete', 'the final read did not reach the end, so the log is not known')
-  const activity = SCRIPT_ACTIVITY.in(outside)
-  const [endless] = activity.endless
+  const [endless] = trial.endless
   // An operation that never ends has the outcome `info`, so the history can still show a violation.
-  if (endless !== undefined && OPERATION_PROGRESS.in(outside).clients.every(({ phase }) => phase === 'done')) {
+  if (endless !== undefined && trial.progress.clients.every(({ phase }) => phase === 'done')) {
     const [client, isIdle] = endless
     if (isIdle)
       return unknown(
@@ -37,17 +51,12 @@ export function userResult(
       `client '${client}' never returned: end its loop when \`context.isStopping\` is true`,
     )
   }
-  const { findings: ofUser, isOfLog, ...ofCheckers } = userVerdict(outside)
-  const recovery = recoveryVerdict(outside)
-  const findings = [...ofCrashes, ...recovery.findings, ...ofUser]
-  const result = checkFindings(
-    { name: checker, findings, requires, allowed, written: activity.writtenTopics },
-    context,
-    outside,
-  )
-  const { topics, hasRecords } = DRAINED_LOG.in(outside)
-  const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
-  if (emptiness === undefined) return withReason(result, recovery.incomplete ?? reasonIn(ofCheckers))
+  const { findings: ofUser, isOfLog, ...ofCheckers } = userVerdict(trial)
+  const findings = [...ofClients.findings, ...ofUser]
+  const options = { name: checker, findings, requires, allowed, written: trial.writtenTopics }
+  const result = checkFindings(options, trial.cluster, trial.log)
+  const emptiness = trial.whyNothingRead ?? (trial.hasActed || isOfLog ? undefined : 'no client did anything')
+  if (emptiness === undefined) return withReason(result, ofClients.incomplete ?? reasonIn(ofCheckers))
   return withReason(becauseOf(emptiness, result), coded('nothing-checked', emptiness))
 }
 

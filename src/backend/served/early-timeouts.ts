@@ -2,7 +2,6 @@
  * Expires the group sessions and transactions of a dead or paused client at once. The member ids and transactional ids
  * of each process are read from its traffic. This is part of the simulation, so a replay does the same.
  */
-import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import { US_PER_MS, US_PER_SECOND } from '../../base/time.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
@@ -26,11 +25,10 @@ interface Membership {
 type Servers = Pick<World, 'simulation'> & { timeOut(client: ClientIds): void }
 
 /** The ids are kept per process, not per machine, because a restarted process has new member ids. */
-const CLIENT_IDS = new OutsideKey('client-ids', () => new Map<Env, ClientIds>())
+export type IdsOfProcesses = Map<Env, ClientIds>
 
 /** Returns a subscriber that collects the ids of a process from all its broker connections. */
-export function followClientIds(outside: Outside, process: Env): Subscriber {
-  const all = CLIENT_IDS.of(outside)
+export function followClientIds(all: IdsOfProcesses, process: Env): Subscriber {
   const own: ClientIds = { members: new Map(), transactionalIds: new Set() }
   all.set(process, own)
   const note = ({ request, onResponse }: Membership): void => {
@@ -54,9 +52,9 @@ export function followClientIds(outside: Outside, process: Env): Subscriber {
 }
 
 /** Expires the ids of this machine's dead processes, and those of a paused process until it resumes. */
-export function timeOutEarly(world: Servers, outside: Outside, host: string): void {
+export function timeOutEarly(world: Servers, all: IdsOfProcesses, host: string): void {
   const { simulation } = world
-  const all = CLIENT_IDS.of(outside)
+
   const until = simulation.now + MAX_REPEAT_US
   for (const [process, ids] of all) {
     if (process.node !== host) continue

@@ -4,7 +4,6 @@
  */
 import type { GuaranteeSet } from '../../../checkers/guarantees.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import type { Outside } from '../../../workloads/outside.ts'
 import type { Micros } from '../../base/time.ts'
 import type { TopicSpec } from '../../config/workload.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
@@ -13,8 +12,9 @@ import type { Backend, DrivenTrial, Driver } from '../backend.ts'
 import { SIMULATED } from '../simulated/simulated-backend.ts'
 import { World, type WorldOptions } from '../simulated/world.ts'
 import { isInternalTopic } from '../../kafka/coordinator/internal-topics.ts'
-import { timeOutEarly } from './early-timeouts.ts'
+import { type IdsOfProcesses, timeOutEarly } from './early-timeouts.ts'
 import { OutsideClients } from './outside-clients.ts'
+import type { RunState } from '../../../workloads/run-state.ts'
 
 export const REAL_SERVICE: Backend = {
   ...SIMULATED,
@@ -22,7 +22,10 @@ export const REAL_SERVICE: Backend = {
   driverFor: trial => new ServiceDriver(trial),
 }
 
-type ServiceTrial = DrivenTrial & { readonly workload: Workload; readonly outside: Outside }
+type ServiceTrial = DrivenTrial & {
+  readonly workload: Workload
+  readonly runState: RunState & { readonly clientIds: IdsOfProcesses }
+}
 
 export class ServiceDriver implements Driver {
   readonly guarantees: GuaranteeSet
@@ -62,10 +65,10 @@ export class ServiceDriver implements Driver {
   }
 
   apply(input: SessionInput): void {
-    const { world, workload, outside } = this.trial as ServiceTrial
+    const { world, workload, runState } = this.trial as ServiceTrial
     if (input[1] === 'service') {
-      if ('receive' in workload) workload.receive(input[2], input[3], outside)
-    } else if (input[1] === 'expire') timeOutEarly(world, outside, input[2])
+      if ('receive' in workload) workload.receive(input[2], input[3], runState)
+    } else if (input[1] === 'expire') timeOutEarly(world, runState.clientIds, input[2])
     else this.clients.apply(input)
   }
 

@@ -25,15 +25,12 @@ import { inputsOf, type Stage } from '../stages.ts'
 import { isExampleFile } from '../../base/secrets/env-file.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
 import { SOURCE } from '../../service/hosting/project-files.ts'
-import { SENT_REQUESTS } from '../../service/hosting/requests/sent-requests.ts'
-import { ROW_WRITES } from '../../service/hosting/row-writes.ts'
 import { idsIn } from '../../service/side-effects.ts'
 import { envFilesOf, type ServiceVariable, startFolder } from './variables.ts'
 import { isMissingIndex } from '../learners/error-codes.ts'
 import { loadedSamplesOf } from '../../service/definition/feeds/samples/sampled-input.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { shortList } from '../../base/text/short-list.ts'
-import { SERVICE_ACTIVITY } from '../../service/hosting/service-activity.ts'
 
 export interface Advice {
   /** The field of the service definition that the advice is about. */
@@ -102,7 +99,7 @@ const pathIn = ({ observed, checkout }: Symptoms, file: string): string =>
 
 /** A broker only closes the connection, so the client's own error does not show that its request was too old. */
 function requestVersions({ observed }: Symptoms): readonly Advice[] {
-  const { unsupported } = SERVICE_ACTIVITY.in(observed.outside)
+  const { unsupported } = observed.runState.activity
   return unsupported === undefined ? [] : [{ field: 'metadata', text: `${unsupported}.` }]
 }
 
@@ -129,12 +126,12 @@ function servers({ observed }: Symptoms): readonly Advice[] {
 
 function tables(symptoms: Symptoms): readonly Advice[] {
   const { observed, error, stage } = symptoms
-  const failed = missesTable(observed) ? ROW_WRITES.in(observed.outside).failed : []
+  const failed = missesTable(observed) ? observed.runState.rowWrites.failed : []
   const ofSetup = stage === 'set up' ? missingNameIn(error) : undefined
   const names = [...new Set([...failed.map(({ code, message }) => missingName(code, message)), ofSetup])].filter(
     name => name !== undefined,
   )
-  if (ROW_WRITES.in(observed.outside).failed.some(({ code }) => isMissingIndex(code)))
+  if (observed.runState.rowWrites.failed.some(({ code }) => isMissingIndex(code)))
     return [setupAdvice('The database lacks the unique index that ON CONFLICT needs.', 'creates', [], symptoms)]
   return names.length === 0 ? [] : [setupAdvice(`The database lacks ${shortList(names)}.`, 'creates', names, symptoms)]
 }
@@ -320,7 +317,7 @@ function input({ observed }: Symptoms): readonly Advice[] {
   const working = workingTopics(observed)
   const topic = inputsOf(observed).topics.find(one => !working.includes(one))
   const { route, response } =
-    [...SENT_REQUESTS.in(observed.outside).values()].find(one => !working.includes(one.route)) ?? {}
+    [...observed.runState.sentRequests.values()].find(one => !working.includes(one.route)) ?? {}
   if (topic === undefined && route === undefined) return []
   const ofInput: Advice =
     topic === undefined

@@ -2,7 +2,6 @@
  * Adds the HTTP requests from the user's samples or OpenAPI file to the draft config of `trial init`. If a request has
  * no side effect, the route's next body is tried, and a route without a working body is dropped.
  */
-import { SENT_REQUESTS } from '../../service/hosting/requests/sent-requests.ts'
 import { block, quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import type { GivenRoute } from '../given/given-input.ts'
@@ -35,7 +34,7 @@ export class RoutesLearner implements Learner {
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
     // The routes take turns in the order of the definition, so `names` lines up with `this.sent`.
-    const names = [...new Set([...SENT_REQUESTS.in(observed.outside).values()].map(({ route }) => route))]
+    const names = [...new Set([...observed.runState.sentRequests.values()].map(({ route }) => route))]
     if (names.length !== this.sent.length) return undefined
     const works = (_: SentRoute, at: number): boolean => workingTopics(observed).includes(names[at]!)
     const next = this.sent.flatMap((one, at) => {
@@ -50,7 +49,7 @@ export class RoutesLearner implements Learner {
 
   /** Returns the sample files of the routes that had side effects. */
   workingFiles(observed: Observed): readonly string[] {
-    const names = [...new Set([...SENT_REQUESTS.in(observed.outside).values()].map(({ route }) => route))]
+    const names = [...new Set([...observed.runState.sentRequests.values()].map(({ route }) => route))]
     return this.sent.flatMap(({ plan }, at) => (workingTopics(observed).includes(names[at]!) ? plan.from : []))
   }
 

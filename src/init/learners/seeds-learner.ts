@@ -4,9 +4,7 @@
  * for the later steps of entities. In both runtimes, no row is seeded that an earlier step creates.
  */
 import { parseSink, sinkName } from '../../base/names/sink-name.ts'
-import { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
 import type { EndedStatement } from '../../service/hosting/probe.ts'
-import { tableOf } from '../../service/hosting/row-writes.ts'
 import { idsIn, isStored } from '../../service/side-effects.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { hasSideEffects, named } from '../progress.ts'
@@ -21,6 +19,7 @@ import { type ProbedTables, Tables } from '../records/tables.ts'
 import { hasMoreEffects } from './candidates-learner.ts'
 import { entitiesOf, hasOnlyLaterSteps } from '../records/draft-entities.ts'
 import { hasNumber, renumbered } from '../../service/definition/variants/field-values.ts'
+import { tableOf } from '../../service/record/writes.ts'
 
 /** Each proposal costs a run of the service. */
 const MAX_PROPOSALS = 3
@@ -81,9 +80,9 @@ const unchangedTables = (observed: Observed): readonly string[] =>
   [...observed.updated].filter(table => !hasChanged(table, observed))
 
 /** Returns the tables of the database into which rows are seeded. */
-export function seededTablesOf({ outside }: Observed): ProbedTables | undefined {
-  const database = POSTGRES_DATABASE.in(outside)
-  return database === undefined ? storeTablesIn(outside) : new Tables(database)
+export function seededTablesOf({ runState }: Observed): ProbedTables | undefined {
+  const database = runState.postgresDatabase
+  return database === undefined ? storeTablesIn(runState) : new Tables(database)
 }
 
 /** @param unchanged the tables that get a row even if the record already has side effects elsewhere */

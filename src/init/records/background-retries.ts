@@ -5,7 +5,6 @@
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { ProbedProcess } from '../../service/hosting/probe.ts'
-import { SERVICE_WATCH } from '../../service/hosting/watch.ts'
 
 /** A worker that fails in each of these periods is assumed to retry for ever. */
 const PERIODS = 3
@@ -22,8 +21,8 @@ export class BackgroundRetries {
   private readonly idleLines = new Set<string>();
 
   /** Waits before the first record of a process, and notes what the idle service prints. */
-  *warmUp({ env, outside }: ProbedProcess, ms: number): Task<void> {
-    const { log } = SERVICE_WATCH.in(outside)!
+  *warmUp({ env, runState }: ProbedProcess, ms: number): Task<void> {
+    const { log } = runState.given.watch!
     const from = log.length
     yield* env.sleep(msToUs(ms)).wait()
     for (const line of log.slice(from)) this.idleLines.add(withoutNumbers(line))
@@ -34,9 +33,9 @@ export class BackgroundRetries {
    * are that SQL statements keep failing, or that the service repeats the log lines of this record.
    * @param from the length of the log before the record
    */
-  *goOn({ env, outside }: ProbedProcess, from: number): Task<boolean> {
+  *goOn({ env, runState }: ProbedProcess, from: number): Task<boolean> {
     if (this.givenUp >= MAX_GIVEN_UP) return false
-    const { failedStatements, log } = SERVICE_WATCH.in(outside)!
+    const { failedStatements, log } = runState.given.watch!
     const ofRecord = new Set(log.slice(from).map(withoutNumbers))
     const isRepeated = (line: string): boolean => ofRecord.has(line) && !this.idleLines.has(line)
     for (let period = 0; period < PERIODS; period++) {

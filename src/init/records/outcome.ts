@@ -3,12 +3,12 @@
  * uses the rank to choose between record shapes. A "place" is a sink: a table, a topic or an HTTP endpoint.
  */
 import { sinkName } from '../../base/names/sink-name.ts'
-import { tableOf } from '../../service/hosting/row-writes.ts'
 import type { SideEffect } from '../../service/side-effects.ts'
 import { isMissingTable } from '../learners/error-codes.ts'
 import type { Demand } from './demands.ts'
 import type { Change, Path, Shape } from './shape.ts'
 import type { Idea } from './watcher.ts'
+import { tableOf } from '../../service/record/writes.ts'
 
 /** A record for the service to handle. */
 export interface Experiment {

@@ -1,10 +1,9 @@
 /** Builds the records that the probe of `trial init` hands to a service, and names the responses to its calls. */
-import type { ReadonlyOutside } from '../../../workloads/outside.ts'
-import { TRIAL_FEEDS } from '../../service/definition/feeds/trial-feeds.ts'
 import type { OutsideCall } from '../../service/hosting/runtime.ts'
 import { FIRST_ID } from '../../service/side-effects.ts'
 import type { ProbedRecord } from './libraries.ts'
 import { fieldsOf, type Shape, valueAt } from './shape.ts'
+import type { ServiceState } from '../../service/hosting/service-state.ts'
 
 /** The probe's ids are higher than any id that the run itself sends. */
 export const FIRST_PROBED_ID = FIRST_ID + 500_000
@@ -14,9 +13,9 @@ export const bytesOf = (data: unknown): Buffer =>
   Buffer.from(typeof data === 'object' ? JSON.stringify(data) : String(data))
 
 /** @throws if the schema of the topic refuses the value */
-export function recordOf(topic: string, shape: Shape, id: number, outside: ReadonlyOutside): ProbedRecord {
+export function recordOf(topic: string, shape: Shape, id: number, runState: ServiceState): ProbedRecord {
   const data = valueAt(shape, 'value', id) ?? {}
-  const value = Buffer.from(TRIAL_FEEDS.in(outside)?.schemas.encode(topic, 'value', data) ?? bytesOf(data))
+  const value = Buffer.from(runState.feeds?.schemas.encode(topic, 'value', data) ?? bytesOf(data))
   const key = valueAt(shape, 'key', id)
   const headers = fieldsOf(shape, 'headers').map(([name, path]) => [name, bytesOf(valueAt(shape, path, id))] as const)
   return {

@@ -4,10 +4,8 @@
  */
 import type { Task } from '../../base/task.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
-import { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
 import type { EndedStatement, ProbedProcess, ServiceProbe } from '../../service/hosting/probe.ts'
-import { idsIn, type SideEffect, SIDE_EFFECTS } from '../../service/side-effects.ts'
-import { SERVICE_WATCH } from '../../service/hosting/watch.ts'
+import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import { BackgroundRetries } from './background-retries.ts'
 import type { Hints } from './hints.ts'
 import { textOf, WATCHER } from './instrument.ts'
@@ -137,8 +135,8 @@ export class Probe implements ServiceProbe {
     const isReady = ({ topic }: SearchOptions): boolean => this.libraries.handlersOf(topic).length > 0
     yield* this.until(MAX_START_MS, () => this.waiting.every(isReady))
     yield* this.retries.warmUp(process, WARM_UP_MS)
-    const database = POSTGRES_DATABASE.in(process.outside)
-    this.tables ??= database === undefined ? storeTablesIn(process.outside) : new Tables(database)
+    const database = process.runState.postgresDatabase
+    this.tables ??= database === undefined ? storeTablesIn(process.runState) : new Tables(database)
     for (let options, handled = 0; (options = this.waiting[0]) !== undefined;) {
       if (this.search === undefined && !isReady(options)) this.waiting.shift()
       else {
@@ -171,7 +169,7 @@ export class Probe implements ServiceProbe {
     const fed = bytesOf(valueAt(experiment.shape, 'value', id) ?? {}).toString()
     let record: ProbedRecord
     try {
-      record = recordOf(topic, experiment.shape, id, this.process.outside)
+      record = recordOf(topic, experiment.shape, id, this.process.runState)
     } catch (error) {
       return Object.assign(running, { fatal: `its schema refuses the record: ${textOf(error)}` })
     }
@@ -227,7 +225,7 @@ export class Probe implements ServiceProbe {
 
   /** A service may flush its buffer only when a record arrives, so it gets similar records until it reacts. */
   private *fill(topic: string, running: Running): Task<void> {
-    const { env, outside } = this.process
+    const { env, runState } = this.process
     const { experiment, statements, watcher, from } = running
     const hasReacted = (): boolean =>
       running.fatal !== undefined ||
@@ -235,7 +233,7 @@ export class Probe implements ServiceProbe {
       this.allSent().length > from.sent
     for (const end = env.now() + msToUs(MAX_FILLING_MS); env.now() < end && !hasReacted();) {
       const stepEnd = env.now() + msToUs(STEP_MS)
-      yield* this.deliver(recordOf(topic, experiment.shape, this.nextId++, outside), running)
+      yield* this.deliver(recordOf(topic, experiment.shape, this.nextId++, runState), running)
       yield* this.until(STEP_MS, () => env.now() >= stepEnd)
     }
     yield* this.quiet(running)
@@ -358,14 +356,14 @@ export class Probe implements ServiceProbe {
   }
 
   private allSent(): readonly SideEffect[] {
-    const calls = SIDE_EFFECTS.in(this.process.outside)
+    const calls = this.process.runState.sideEffects
     for (const call of calls.slice(this.calls)) this.produced(call)
     this.calls = calls.length
     return this.sent
   }
 
   private get watch() {
-    return SERVICE_WATCH.in(this.process.outside)!
+    return this.process.runState.given.watch!
   }
 
   /** Waits, for a limited time, until the service is idle: the handler may have left work running. */

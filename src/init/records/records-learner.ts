@@ -3,7 +3,6 @@
  * service with a probe (probe.ts), which passes candidate records straight to the service's handlers. The learner
  * writes the records that work into the feeds (input topics) of the draft config, and lists the topics that have none.
  */
-import { SERVICE_PROBE } from '../../service/hosting/probe.ts'
 import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal, Run } from '../draft.ts'
@@ -202,7 +201,7 @@ export class RecordsLearner implements Learner {
     const fields = { ...others, ...(this.responses?.given && { responses: this.responses.given }) }
     const seen = await run(
       { ...draft, feeds, writes, fields },
-      { given: SERVICE_PROBE.given(probe), settleMs: MAX_PROBE_MS, restarts: true },
+      { given: { probe }, settleMs: MAX_PROBE_MS, restarts: true },
     ).finally(() => probe.close())
     for (const [topic, learned] of probe.learned) {
       const known = this.learned.get(topic)

@@ -2,19 +2,18 @@
  * Lets `trial init` read the columns of a service's MySQL database, and seed rows in MySQL or MongoDB, while it probes
  * the service with records. tables.ts defines the interface, and implements it for PostgreSQL.
  */
-import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { literalOf, quoted, type Row } from '../../service/databases/mysql/values.ts'
-import { STORE_TRIALS } from '../../service/databases/store-host.ts'
 import type { StoreServer } from '../../service/databases/stores/engine.ts'
 import type { SeedRow } from '../../service/definition/feeds/definition.ts'
 import type { SeedStep } from '../../service/definition/feeds/seeds.ts'
 import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import { assignmentsOf } from './sql.ts'
 import type { Column, ProbedTables } from './tables.ts'
+import type { ServiceState } from '../../service/hosting/service-state.ts'
 
 /** Returns the tables of the database that receives the seeded rows: MySQL if the service has it, or else MongoDB. */
-export function storeTablesIn(outside: ReadonlyOutside): ProbedTables | undefined {
-  const [mysql, mongodb] = ['mysql', 'mongodb'].map(name => STORE_TRIALS.in(outside).get(name)?.host)
+export function storeTablesIn(runState: ServiceState): ProbedTables | undefined {
+  const [mysql, mongodb] = ['mysql', 'mongodb'].map(name => runState.stores.get(name)?.host)
   return mysql ? new MysqlTables(mysql.server) : mongodb && new Documents(mongodb.server)
 }
 

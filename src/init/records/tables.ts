@@ -2,13 +2,12 @@
  * Gives `trial init` access to a service's PostgreSQL database while it probes the service with records. It reads the
  * constraints of columns from the catalogue, seeds rows, and finds the rows that contain a record's id.
  */
-import type { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
 import type { SideEffect } from '../../service/side-effects.ts'
 import { flatTokens, statementsOf } from '../parsers/sql.ts'
 import type { Demand } from './demands.ts'
+import type { PostgresContent } from '../../service/databases/postgres/content.ts'
 
-type PostgresDatabase = NonNullable<ReturnType<typeof POSTGRES_DATABASE.in>>
-type PostgresRow = ReturnType<PostgresDatabase['query']>[number]
+type PostgresRow = ReturnType<PostgresContent['query']>[number]
 type PostgresValue = PostgresRow[string]
 
 export interface Column {
@@ -53,12 +52,12 @@ export interface ProbedTables extends Pick<Tables, 'refusal' | 'nameOf' | 'colum
 }
 
 export class Tables {
-  private readonly database: PostgresDatabase
+  private readonly database: PostgresContent
   private readonly columns = new Map<string, readonly Column[]>()
   /** Why the latest query failed. */
   refusal: string | undefined = undefined
 
-  constructor(database: PostgresDatabase) {
+  constructor(database: PostgresContent) {
     this.database = database
   }
 

@@ -4,9 +4,6 @@
  * only added if those records go on working. Otherwise some request must lead to a Kafka record.
  */
 import { without } from '../../base/without.ts'
-import { SERVICE_PROBE } from '../../service/hosting/probe.ts'
-import { LOAD_BALANCER } from '../../service/hosting/requests/load-balancer.ts'
-import { SENT_REQUESTS } from '../../service/hosting/requests/sent-requests.ts'
 import { idsIn } from '../../service/side-effects.ts'
 import type { Draft, Learner, Observed, Run } from '../draft.ts'
 import type { LearnedService } from '../learn-service.ts'
@@ -46,7 +43,7 @@ export interface RequestLearning {
 export async function learnRequests(known: LearnedService, learning: RequestLearning): Promise<LearnedService> {
   const { service, observed, hasSideEffects } = known
   const code = codeOf(service)
-  const ports = observed && LOAD_BALANCER.in(observed.outside).ports.get(service.name)
+  const ports = observed && observed.runState.loadBalancer.ports.get(service.name)
   if (ports === undefined || (service.isConsumer && !hasRoute(code))) return known
   const idHeaders = [...new Set(code.words.map(word => word.toLowerCase()))].filter(word => ID_HEADER.test(word))
   const { draft, routes, found, writing } = await search(known, learning, { candidates: routesIn(code), idHeaders })
@@ -126,7 +123,7 @@ async function search(
       maxRefused,
       given: sampled,
     })
-    const given = SERVICE_PROBE.given(probe)
+    const given = { probe: probe }
     let learned!: ReturnType<RequestProbe['close']>
     const seen = await run(withoutInput(draft), { given, settleMs: MAX_PROBE_MS, restarts: true }).finally(
       () => void (learned = probe.close()),
@@ -184,7 +181,7 @@ async function confirm(
     const observed = await run(written(draft, kept))
     const next = withTopics(draft, observed)
     const working = workingTopics(observed)
-    const sent = [...SENT_REQUESTS.in(observed.outside).values()]
+    const sent = [...observed.runState.sentRequests.values()]
     const inKafka = new Set(
       observed.sideEffects.flatMap(({ sink, text }) => (sink.startsWith('topic ') ? [...idsIn(text)] : [])),
     )

@@ -8,7 +8,6 @@ import { msToUs } from '../../base/time.ts'
 import type { EndedStatement, ProbedProcess, RewriterOf, ServiceProbe } from '../../service/hosting/probe.ts'
 import { exchange, type Outcome } from '../../service/hosting/requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../../service/hosting/requests/http-messages.ts'
-import { LOAD_BALANCER } from '../../service/hosting/requests/load-balancer.ts'
 import type { SideEffect } from '../../service/side-effects.ts'
 import type { Hints } from '../records/hints.ts'
 import { type Handler, LIBRARIES, type Libraries, rewriterOf } from '../records/libraries.ts'
@@ -106,8 +105,8 @@ export class RequestProbe implements ServiceProbe {
     return this.routes!.filter(route => !needsLogin(route)).slice(0, MAX_ROUTES)
   }
 
-  private *findRoutes({ env, outside }: ProbedProcess, routers: Routers): Task<readonly ProbedRoute[]> {
-    const ports = (): readonly number[] => [...(LOAD_BALANCER.of(outside).ports.get(this.options.program) ?? [])]
+  private *findRoutes({ env, runState }: ProbedProcess, routers: Routers): Task<readonly ProbedRoute[]> {
+    const ports = (): readonly number[] => [...(runState.loadBalancer.ports.get(this.options.program) ?? [])]
     for (let ms = 0; ms < MAX_START_MS && ports().length === 0; ms += STEP_MS) yield* env.sleep(msToUs(STEP_MS)).wait()
     yield* env.sleep(msToUs(WARM_UP_MS)).wait()
     const seen = likely(routers.routes)
@@ -125,10 +124,10 @@ export class RequestProbe implements ServiceProbe {
     return found
   }
 
-  private *offer(route: ProbedRoute, { env, outside, enter }: ProbedProcess): Task<void> {
+  private *offer(route: ProbedRoute, { env, runState, enter }: ProbedProcess): Task<void> {
     const { program, idHeaders, maxRefused } = this.options
     do yield* env.sleep(msToUs(STEP_MS)).wait()
-    while (LOAD_BALANCER.of(outside).next(program, nameOf(route), route.port) === undefined)
+    while (runState.loadBalancer.next(program, nameOf(route), route.port) === undefined)
     const handle: Handler['handle'] = async ({ key, value, headers: given, offset }, watcher) => {
       if (route.refused >= maxRefused) throw refusalOf(route.outcome)
       const headers = Object.fromEntries(Object.entries(given).map(([name, bytes]) => [name, bytes.toString()]))

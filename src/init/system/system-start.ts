@@ -2,7 +2,6 @@
  * Corrects the draft config of `trial init` for a system of several programs, after each run of the draft. It adds
  * missing databases, tables, topics and variables, and finds the program that accepts the HTTP requests.
  */
-import { SENT_REQUESTS } from '../../service/hosting/requests/sent-requests.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
 import { CommandStart, type Machine } from '../command/command-start.ts'
 import type { FoundCommand } from '../command/found-command.ts'
@@ -183,8 +182,8 @@ export class SystemStart extends CommandStart {
     return { draft: { ...draft, feeds, writes: others }, because: `with topic ${named([...new Set(changed)])}` }
   }
 
-  private withNextMain(draft: Draft, { outside }: Observed): Proposal | undefined {
-    const sent = [...SENT_REQUESTS.in(outside).values()]
+  private withNextMain(draft: Draft, { runState }: Observed): Proposal | undefined {
+    const sent = [...runState.sentRequests.values()]
     const isUnknown = sent.length > 0 && sent.every(({ response }) => NO_SUCH_ROUTE.includes(response?.status ?? 0))
     if (!isUnknown || this.turns + 1 >= this.programs.length) return undefined
     this.turns++

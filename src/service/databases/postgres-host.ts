@@ -6,7 +6,6 @@
 import { EPOCH_MS } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
-import type { PostgresContent } from './postgres/content.ts'
 import { KnownDatabases } from './postgres/real/databases.ts'
 import { findPostgres, type Installation } from './postgres/real/installation.ts'
 import type { MigrationWork } from './postgres/real/migrate.ts'
@@ -16,39 +15,28 @@ import { PostgresDatabase } from './postgres/database.ts'
 import { loadPglite } from './postgres/pglite/pglite-package.ts'
 import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'
 import { PostgresServer } from './postgres/server.ts'
-import type { ClientContext, RecordedEvents } from '../../../workloads/contract.ts'
+import type { RecordedEvents } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
-import { DEPENDENCIES } from '../hosting/dependencies/dependencies.ts'
 import type { PostgresDefinition, ProgramDefinition } from '../definition/definition.ts'
 import { extensionsIn, readMigrations } from './migrations.ts'
 import { ownMigrations } from './own-migrations.ts'
 import { type AfterMigrations, asStore, runMigrationProgram } from './migration-program.ts'
 import { startOptions } from '../definition/programs.ts'
-import { TRAFFIC } from '../hosting/traffic/service-traffic.ts'
 import { withoutSeeds } from '../definition/feeds/seeded-rows.ts'
 import type { Seeds } from '../definition/feeds/seeds.ts'
 import { applyScript, withMissingRoles } from './postgres-scripts.ts'
 import { PostgresSeeds, rowsIn } from './postgres-seeds.ts'
-import { SIDE_EFFECTS } from '../side-effects.ts'
-import { EXCEEDED_LIMIT, optionalKey, type Outside } from '../../../workloads/outside.ts'
 import type { ServiceRuntime } from '../hosting/runtime.ts'
 import { notePostgresWrites } from './written-rows.ts'
 import { onReload } from '../../base/runtime/reload.ts'
 import { coded } from '../../../checkers/verdict.ts'
+import type { HostContext, ServiceState } from '../hosting/service-state.ts'
 
 export const POSTGRES_HOST = 'postgres'
 
-/** The database of the trial, for checks: `query` and `tables` show what is committed. */
-export const POSTGRES_DATABASE = optionalKey<PostgresContent>('postgres')
-
-export const POSTGRES_SEEDS = optionalKey<PostgresSeeds>('postgres-seeds')
-
-/** This key is set only in a run with a real server. */
-const REAL_POSTGRES = optionalKey<RealPostgres>('postgres-real')
-
 /** Applies what the real server has sent, in a live run and in its replay. */
-export const receiveFromPostgres = (outside: Outside, event: unknown): void =>
-  REAL_POSTGRES.in(outside)?.receive(event as PostgresEvent)
+export const receiveFromPostgres = (runState: ServiceState, event: unknown): void =>
+  runState.realPostgres?.receive(event as PostgresEvent)
 
 /** Caches migrated databases for `--watch`, since editing a service's code cannot change what SQL migrations create. */
 const migrated = new WeakMap<PostgresDefinition, { key: string; reloads: number; database: PostgresDatabase }>()
@@ -108,22 +96,26 @@ export class PostgresHost {
   }
 
   /** Starts the simulated server process, which runs until a fault or the end of the trial stops it. */
-  run({ env, outside, facts }: Pick<ClientContext, 'env' | 'outside' | 'facts'>, seeds?: Seeds): void {
-    const real = REAL_POSTGRES.set(outside, this.real)
-    const isFirst = POSTGRES_DATABASE.in(outside) === undefined
+  run({ env, runState, facts }: Pick<HostContext, 'env' | 'runState' | 'facts'>, seeds?: Seeds): void {
+    const { real } = this
+    runState.realPostgres = real
+    const isFirst = runState.postgresDatabase === undefined
     const database = real?.database ?? this.loaded!
-    const changed = (): void => TRAFFIC.in(outside)?.works()
-    const onSettled = notePostgresWrites(env, outside)
-    if (real !== undefined) real.serve(env, outside, { changed, onSettled, dependencies: DEPENDENCIES.of(outside) })
+    const changed = (): void => runState.traffic?.works()
+    const onSettled = notePostgresWrites(env, runState)
+    if (real !== undefined) real.serve(env, runState, { changed, onSettled, dependencies: runState.dependencies })
     else if (isFirst) this.loaded!.reset()
-    POSTGRES_DATABASE.set(outside, database)
-    if (isFirst && seeds !== undefined) POSTGRES_SEEDS.set(outside, new PostgresSeeds(database, seeds))!.insert(true)
+    runState.postgresDatabase = database
+    if (isFirst && seeds !== undefined) {
+      runState.postgresSeeds = new PostgresSeeds(database, seeds)
+      runState.postgresSeeds.insert(true)
+    }
     if (real !== undefined) return
-    const server = new PostgresServer(env, this.loaded!, isFirst, changed, DEPENDENCIES.of(outside))
+    const server = new PostgresServer(env, this.loaded!, isFirst, changed, runState.dependencies)
     server.onSettled = onSettled
     server.jitterMs = facts.conditions.jitter ?? 0
     if (facts.isSimulatedService === true) server.emptyPolls = new EmptyPolls(this.loaded!)
-    server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, coded('unsupported', TOO_MANY_SESSIONS))
+    server.onExhausted = () => void (runState.exceededLimit = coded('unsupported', TOO_MANY_SESSIONS))
   }
 
   /**
@@ -140,14 +132,14 @@ export class PostgresHost {
   /**
    * Reports rows as side effects to the default check. @throws TrialError('config') if the seeds' tables never appeared
    */
-  leaveTraces(outside: Outside): void {
-    const database = POSTGRES_DATABASE.in(outside)
-    const seeding = POSTGRES_SEEDS.in(outside)
+  leaveTraces(runState: ServiceState): void {
+    const database = runState.postgresDatabase
+    const seeding = runState.postgresSeeds
     if (seeding?.wasLate === true) seeding.insert(false)
     const rows = database === undefined ? [] : rowsIn(database)
     const seeded = seeding?.allRows()
     const effects = seeded ? withoutSeeds(seeded, rows, seeding!.seeds.ids) : rows
-    for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
+    for (const effect of effects) runState.sideEffects.push(effect)
   }
 
   private findMigrations() {

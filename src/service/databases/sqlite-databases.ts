@@ -10,16 +10,15 @@ import type { Storage } from './sqlite/storage.ts'
 import { rowOf, type Value } from './sqlite/values.ts'
 import type { SqlRow, SqlValue } from '../../../workloads/clients/databases/sql-database.ts'
 import { withoutSeeds } from '../definition/feeds/seeded-rows.ts'
-import { type SideEffect, sideEffectOfRow, SIDE_EFFECTS } from '../side-effects.ts'
-import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
+import { type SideEffect, sideEffectOfRow } from '../side-effects.ts'
 import type { SqliteDatabase } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { ServiceState } from '../hosting/service-state.ts'
 
 interface OpenedFile extends Omit<SqliteDatabase, 'sql'> {
   readonly path: string
   readonly storage: Storage
 }
 
-export const SQLITE_DATABASES = new OutsideKey('sqlite-databases', () => new SqliteDatabases())
 const TABLES = `SELECT name FROM pragma_table_list
   WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT GLOB 'sqlite_*' ORDER BY name`
 /** Leaves out virtual generated columns, since computing them may need functions that the service has registered. */
@@ -40,7 +39,7 @@ interface Copy {
 const areEqual = (a: DatabaseFiles, b: DatabaseFiles): boolean =>
   a.size === b.size && [...a].every(([ending, bytes]) => b.has(ending) && Buffer.compare(bytes, b.get(ending)!) === 0)
 
-class SqliteDatabases {
+export class SqliteDatabases {
   /** The seeded database file, of which every machine has got a copy. */
   seeded: { readonly path: string; readonly files: DatabaseFiles; readonly ids: ReadonlySet<number> } | undefined
   private readonly opened = new Map<string, OpenedFile>()
@@ -75,7 +74,7 @@ class SqliteDatabases {
   }
 
   /** Reports rows as side effects. A table counts as one sink across all machines that run the same program. */
-  leaveTraces(outside: Outside): void {
+  leaveTraces(runState: ServiceState): void {
     const { files, seeded } = this
     const start = seeded && new DatabaseCopy(seeded.files).connection
     for (const opened of files) {
@@ -89,7 +88,7 @@ class SqliteDatabases {
               seeded.ids,
             )
           : rows
-      for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
+      for (const effect of effects) runState.sideEffects.push(effect)
     }
   }
 

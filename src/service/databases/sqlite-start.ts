@@ -10,15 +10,13 @@ import type { ServiceDefinition, SqliteDefinition } from '../definition/definiti
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { columnsOf, quotedTable, refusedSeed, type SeedStep } from '../definition/feeds/seeds.ts'
 import { quotedName } from './sqlite/connection.ts'
-import { SQLITE_DATABASES } from './sqlite-databases.ts'
-import { TRIAL_FEEDS } from '../definition/feeds/trial-feeds.ts'
-import type { Outside } from '../../../workloads/outside.ts'
 import type { Value } from './sqlite/values.ts'
 import { readMigrations } from './migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { type StartOptions, startOptions } from '../definition/programs.ts'
 import type { ServiceProcess, ServiceRuntime } from '../hosting/runtime.ts'
 import { isDate } from '../../base/runtime/built-ins.ts'
+import type { ServiceState } from '../hosting/service-state.ts'
 
 /** The files of a machine, and the path of the database among them. */
 interface Volume {
@@ -54,13 +52,13 @@ export class SqliteStart {
   }
 
   /** Called before the program of a process runs. @throws TrialError('config') when a seed fails */
-  provide(process: ServiceProcess, disk: object, outside: Outside): void {
+  provide(process: ServiceProcess, disk: object, runState: ServiceState): void {
     if (this.disks.has(disk)) return
     this.disks.add(disk)
     const { storage, path } = this.put(process, this.files)
-    const seeds = TRIAL_FEEDS.in(outside)?.seeds
+    const seeds = runState.feeds?.seeds
     if (seeds === undefined) return
-    const databases = SQLITE_DATABASES.of(outside)
+    const databases = runState.sqliteDatabases
     databases.seeded ??= { path, files: seeded(filesIn(storage, path), seeds.steps), ids: seeds.ids }
     putFiles(storage, path, databases.seeded.files)
   }

@@ -7,17 +7,14 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { fullFolderError } from '../../backend/processes/full-folder.ts'
-import type { ClientContext } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
-import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import type { ServiceDefinition, StoreDefinition } from '../definition/definition.ts'
 import { withoutSeeds } from '../definition/feeds/seeded-rows.ts'
 import { refusedSeed, type Seeds } from '../definition/feeds/seeds.ts'
 import { startOptions } from '../definition/programs.ts'
 import type { ByteTap, ServiceRuntime } from '../hosting/runtime.ts'
 import { storeAt, type StoreName, STORES, storesOf } from '../definition/stores.ts'
-import { type SideEffect, SIDE_EFFECTS } from '../side-effects.ts'
-import { SERVICE_WATCH } from '../hosting/watch.ts'
+import type { SideEffect } from '../side-effects.ts'
 import { ownMigrationsOfMysql } from './own-migrations.ts'
 import { type AfterMigrations, runMigrationProgram } from './migration-program.ts'
 import { readMigrations, RUNNER } from './migrations.ts'
@@ -26,12 +23,12 @@ import { StatementRefused, type StoreEngine, type StoreServer } from './stores/e
 import { findProgram, type FoundProgram } from './stores/find-program.ts'
 import { observeStore, type StatementObserver } from './stores/observed-store.ts'
 import { serversFolder } from './stores/real-server.ts'
-import { StoreMachine } from './stores/store-machine.ts'
+import { StoreMachine, type StoreObservers } from './stores/store-machine.ts'
 import { usesDefaultCheck } from '../definition/resolve-service.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
-
-/** The stores of the trial that have started, by their hosts. */
-export const STORE_TRIALS = new OutsideKey('service-stores', () => new Map<string, StoreTrial>())
+import type { HostContext, ServiceState } from '../hosting/service-state.ts'
+import { RowWrites } from '../hosting/row-writes.ts'
+import { Dependencies } from '../hosting/dependencies/dependencies.ts'
 
 /** The running servers of this thread, keyed by the path of their program. */
 const servers = new Map<string, StoreServer>()
@@ -116,11 +113,11 @@ export class StoreHost {
   }
 
   /** Starts the store's simulated process, which runs until a fault or the end of the trial stops it. */
-  run({ env, outside, facts }: Pick<ClientContext, 'env' | 'outside' | 'facts'>, seeds: Seeds | undefined): void {
-    const trials = STORE_TRIALS.of(outside)
+  run({ env, runState, facts }: Pick<HostContext, 'env' | 'runState' | 'facts'>, seeds: Seeds | undefined): void {
+    const trials = runState.stores
     const isFirst = !trials.has(this.name)
     if (isFirst) trials.set(this.name, new StoreTrial(this, seeds))
-    this.serve(env, outside, isFirst, facts.conditions.jitter)
+    this.serve(env, runState, isFirst, facts.conditions.jitter)
     if (isFirst) trials.get(this.name)!.insertSeeds(true)
   }
 
@@ -155,9 +152,9 @@ export class StoreHost {
     this.failure ??= error instanceof TrialError ? error : new TrialError('internal', what, stack)
   }
 
-  private serve(env: Env, outside: Outside, isFirst: boolean, jitterMs = 0): void {
+  private serve(env: Env, runState: StoreObservers, isFirst: boolean, jitterMs = 0): void {
     const { name: store, guarded } = this
-    guarded(() => this.server.serve(new StoreMachine({ store, env, outside, isFirst, jitterMs, guarded })))
+    guarded(() => this.server.serve(new StoreMachine({ store, env, runState, isFirst, jitterMs, guarded })))
   }
 
   private async migrate(runtime: ServiceRuntime): Promise<{ readonly snapshot: unknown }> {
@@ -172,7 +169,12 @@ export class StoreHost {
       // Refuse the ports of other stores, whose clients would get responses in the wrong protocol.
       route: (port: number) => ((storeAt(port) ?? host) === host ? { host, port: STORES[host].port } : undefined),
       host,
-      serve: (env: Env) => this.serve(env, new Map(), runs++ === 0),
+      serve: (env: Env) =>
+        this.serve(
+          env,
+          { rowWrites: new RowWrites(), dependencies: new Dependencies(), traffic: undefined },
+          runs++ === 0,
+        ),
       failure: () => this.failure,
     }
     for (const migration of migrations) {
@@ -246,16 +248,16 @@ export class StoreTrial {
   }
 
   /** Reports the store's rows as side effects to the default check. */
-  leaveEffects(outside: Outside): void {
+  leaveEffects(runState: ServiceState): void {
     const { host } = this
     if (this.wasLate) this.insertSeeds(false)
     host.guarded(() => {
       const rows = host.server.effects()
       const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids) : rows
-      for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
+      for (const effect of effects) runState.sideEffects.push(effect)
       // Otherwise a service whose own check reads only its keys would count as one that has done nothing.
-      if (host.hasOnlyOwnCheck && rows.length === 0) SIDE_EFFECTS.of(outside).push(...(host.server.otherData?.() ?? []))
-      SERVICE_WATCH.in(outside)?.keys.push(...(host.server.otherData?.() ?? []))
+      if (host.hasOnlyOwnCheck && rows.length === 0) runState.sideEffects.push(...(host.server.otherData?.() ?? []))
+      runState.given.watch?.keys.push(...(host.server.otherData?.() ?? []))
     })
   }
 

@@ -4,8 +4,6 @@
  */
 import { classifySql, classifyStatement, type SqlStatement } from '../../base/sql/classify.ts'
 import type { Env } from '../../simulator/api/env.ts'
-import type { Outside } from '../../../workloads/outside.ts'
-import { type DatabaseError, ROW_WRITES } from '../hosting/row-writes.ts'
 import { idsIn } from '../side-effects.ts'
 import { boundValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
@@ -13,6 +11,8 @@ import { changesRows, type SessionState, type SettledUnit, type Unit } from './p
 import type { ConnectionObserver } from './sqlite/connection.ts'
 import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
 import { literalOf } from './sqlite/values.ts'
+import type { DatabaseError } from '../record/writes.ts'
+import type { ServiceState } from '../hosting/service-state.ts'
 
 type Runs = NonNullable<ConnectionObserver['runs']>
 
@@ -49,12 +49,15 @@ function failedWithoutRunning({ unit, response }: SettledUnit): SqlStatement {
   return refused === undefined ? COMMIT : classifyStatement(textsOf(refused.bytes, 5)[1] ?? '', 'postgres')
 }
 
-export function notePostgresWrites(env: Env, outside: Outside): (session: SessionState, settled: SettledUnit) => void {
+export function notePostgresWrites(
+  env: Env,
+  runState: ServiceState,
+): (session: SessionState, settled: SettledUnit) => void {
   /** The sessions whose open transaction has written. */
   const writers = new WeakSet<SessionState>()
   return (session, settled) => {
     const { unit, response, volatileRoutines } = settled
-    const rowWrites = ROW_WRITES.of(outside)
+    const { rowWrites } = runState
     const time = env.now()
     if (settled.hasWritten) writers.add(session)
     const statements = unit.statements.flatMap((sql, text) => classifySql(sql, 'postgres').map(one => ({ one, text })))
@@ -100,13 +103,13 @@ function sqliteError(thrown: unknown): DatabaseError {
 
 /** `inner` is another observer of the connection, which is called as well. */
 export const noteSqliteWrites =
-  (env: Env, outside: Outside, inner: Runs | undefined): Runs =>
+  (env: Env, runState: ServiceState, inner: Runs | undefined): Runs =>
   running => {
     const ended = inner?.(running)
     const { connection, classified: statement } = running
     const ids = () => idsIn(running.expanded(one => (typeof one === 'number' ? String(one) : literalOf(one))))
     return result => {
-      const rowWrites = ROW_WRITES.of(outside)
+      const { rowWrites } = runState
       const error = result.error && (result.isInjected ? 'injected' : sqliteError(result.error.thrown))
       rowWrites.ran(connection, { statement, ids, error, hasChanged: (result.changes ?? 0) > 0 }, env.now())
       if (!connection.isInTransaction) rowWrites.end(connection, error === undefined, env.now())
@@ -116,8 +119,8 @@ export const noteSqliteWrites =
 
 /** SQLite finds a missing table or column when it prepares a statement, which then never runs. */
 export const noteSqliteRefusals =
-  (env: Env, outside: Outside): NonNullable<ConnectionObserver['refused']> =>
+  (env: Env, runState: ServiceState): NonNullable<ConnectionObserver['refused']> =>
   (connection, sql, thrown) => {
     const ran = { statement: classifyStatement(sql, 'sqlite'), ids: () => idsIn(sql), hasChanged: false }
-    ROW_WRITES.of(outside).ran(connection, { ...ran, error: sqliteError(thrown) }, env.now())
+    runState.rowWrites.ran(connection, { ...ran, error: sqliteError(thrown) }, env.now())
   }

@@ -2,20 +2,13 @@
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { shortened } from '../../base/text/shortened.ts'
+import type { Crash } from '../record/service-record.ts'
 
 /** kafkajs logs this when it gives up on a consumer, also through the loggers of NestJS and of users. */
 const CONSUMER_CRASH = /\bCrash: (\w*(?:Error|KafkaJS)\w*: (?:[^"\\\n]|\\")*?)(?: \{"|"|\\n|\n|$)/
 /** Many services end their process when a consumer has crashed: that is one crash. */
 const SAME_CRASH_US = msToUs(10_000)
 const LONGEST = 200
-
-export interface Crash {
-  readonly host: string
-  readonly program: string
-  readonly what: 'consumer' | 'process'
-  readonly reason: string
-  readonly time: Micros
-}
 
 export class Crashes {
   readonly all: Crash[] = []

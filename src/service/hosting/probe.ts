@@ -5,20 +5,15 @@
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Env } from '../../simulator/api/env.ts'
-import { optionalKey, type Outside } from '../../../workloads/outside.ts'
 import type { SideEffect } from '../side-effects.ts'
-
-export const SERVICE_PROBE = optionalKey<ServiceProbe>('service-probe')
-
-/** Remembers the machine of the main program, which is the first to start. */
-const PROBED = optionalKey<{ readonly node: string; isDone: boolean }>('service-probed')
+import type { ServiceState } from './service-state.ts'
 
 /** Runs the probe, if there is one, in the main program. The other programs wait here until it has finished. */
 export function* runProbe(process: ProbedProcess): Task<void> {
-  const { env, outside } = process
-  const probe = SERVICE_PROBE.in(outside)
+  const { env, runState } = process
+  const { probe } = runState.given
   if (probe === undefined) return
-  const probed = PROBED.in(outside) ?? PROBED.set(outside, { node: env.node, isDone: false })!
+  const probed = (runState.probed ??= { node: env.node, isDone: false })
   if (probed.node === env.node) {
     yield* probe.run(process)
     probed.isDone = true
@@ -44,7 +39,7 @@ export interface EndedStatement {
 
 export interface ProbedProcess {
   readonly env: Env
-  readonly outside: Outside
+  readonly runState: ServiceState
   /** Runs code of the service, as a callback of its event loop. */
   enter(code: () => void): void
 }

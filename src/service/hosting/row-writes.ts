@@ -4,53 +4,13 @@
  */
 import type { SqlStatement } from '../../base/sql/classify.ts'
 import type { Micros } from '../../base/time.ts'
-import { OutsideKey } from '../../../workloads/outside.ts'
-
-export const ROW_WRITES = new OutsideKey('service-row-writes', () => new RowWrites())
-
-/** What one statement has written to one table. */
-export interface PendingWrite {
-  /**
-   * The name that `tableOf` returns, or a Redis key pattern such as `key bill:*`. Empty if a stored routine wrote to an
-   * unknown table.
-   */
-  readonly table: string
-  readonly ids: ReadonlySet<number>
-  /** False if the statement changed no row. */
-  readonly hasChanged: boolean
-  /** The write has found a row, which had its values already. Only set where that does not count as a change. */
-  readonly isEqual?: boolean
-  /** The count of rows belongs to another part of the statement, so `hasChanged` may be wrong. */
-  readonly isUncounted?: boolean
-  /** The write may replace a row, as an UPDATE does. */
-  readonly overwrites: boolean
-  readonly isDelete?: boolean
-  /** The write went to a Redis key that the definition does not list in `results`. */
-  readonly isUndeclared?: boolean
-}
-
-export interface RowWrite extends PendingWrite {
-  /** The ids in all writes of its transaction. These writes share one set. */
-  readonly transactionIds: ReadonlySet<number>
-  /** The time of the commit. */
-  readonly time: Micros
-}
-
-/** An error of the database itself, which no fault has injected. */
-export interface DatabaseError {
-  readonly code: string
-  readonly message: string
-  /** The error is about a duplicate key. */
-  readonly isConflict: boolean
-}
-
-export interface FailedStatement extends DatabaseError {
-  /** Undefined if the statement is not a write. */
-  readonly table: string | undefined
-  /** Empty if the database refused to prepare it, because its values had not been sent yet. */
-  readonly ids: ReadonlySet<number>
-  readonly time: Micros
-}
+import {
+  type DatabaseError,
+  type FailedStatement,
+  type PendingWrite,
+  plainTable,
+  type RowWrite,
+} from '../record/writes.ts'
 
 export interface RanStatement {
   readonly statement: Pick<SqlStatement, 'verb' | 'writes' | 'reads' | 'savepoint'>
@@ -61,15 +21,6 @@ export interface RanStatement {
   readonly isEqual?: boolean
   /** The number of leading writes that are inside a WITH clause, whose rows the database does not count. */
   readonly uncountedWrites?: number
-}
-
-const plainTable = (name: string): string => name.replace(/["`[\]]/g, '').toLowerCase()
-
-/** Extracts the table from a sink's name: `bills` from `table shop.Bills in a.db`. A Redis key is returned as it is. */
-export function tableOf(place: string): string | undefined {
-  if (place.startsWith('key ')) return place
-  const name = /^(?:table|collection) (?:\S+\.)?("[^"]+"|\S+)/.exec(place)?.[1]
-  return name === undefined ? undefined : plainTable(name)
 }
 
 interface Transaction {
@@ -90,14 +41,6 @@ export class RowWrites {
   /** When the latest statement ran, including statements that only read. */
   lastStatementAt: Micros = 0
   private readonly open = new WeakMap<object, Transaction>()
-
-  /** The writes by which a record has reached a known table, or has changed one of the `results` of Redis. */
-  get ofRecords(): readonly RowWrite[] {
-    return this.committed.filter(
-      ({ table, ids, isDelete, isUndeclared }) =>
-        ids.size > 0 && table !== '' && !(table.startsWith('key ') ? isUndeclared : isDelete),
-    )
-  }
 
   commit(writes: readonly PendingWrite[], time: Micros): void {
     const transactionIds = idsOfAll(writes)

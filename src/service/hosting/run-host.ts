@@ -5,7 +5,6 @@ import { SERVICE_OPERATOR_HOST } from '../../config/workload.ts'
 import type { Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { runClient } from '../../../workloads/clients/client-script.ts'
-import type { ClientContext } from '../../../workloads/contract.ts'
 import { feederHosts } from '../../../workloads/user/fed-topics.ts'
 import { TrialFeeds } from '../definition/feeds/trial-feeds.ts'
 import { hasRegistry } from './registry/addresses.ts'
@@ -22,13 +21,14 @@ import { runOperator } from './workload/run-operator.ts'
 import { partitionName } from '../../base/names/partition-name.ts'
 import { FEEDERS, writtenTopics } from './workload/draw-service.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
-import { RECOVERY_INPUT, stepsOf } from './workload/recovery-steps.ts'
+import { stepsOf } from './workload/recovery-steps.ts'
 import { awaitsRecoverySteps } from './workload/send-recovery-steps.ts'
 import { isPipelineChecker } from '../../../workloads/user/scripts/pipeline-checker.ts'
 import { clientsOf, hasOnlyOperations } from './operations/definition.ts'
 import { ModuleClient } from './operations/module-client.ts'
 import { feedIndexOf } from '../../config/input.ts'
 import type { Parts } from './workload/define-service.ts'
+import type { HostContext } from './service-state.ts'
 
 const OTHER_VERSION = 'the plan was made with another version of the definition'
 
@@ -36,7 +36,7 @@ const OTHER_VERSION = 'the plan was made with another version of the definition'
  * Checks that the plan fits the definition. A send finds its feed by an index, which must still match.
  * @throws TrialError('config')
  */
-function checkSends({ name, feeds }: ResolvedService, { operations }: ClientContext): void {
+function checkSends({ name, feeds }: ResolvedService, { operations }: HostContext): void {
   for (const operation of operations)
     if (operation.f === 'send' && feeds[feedIndexOf(operation)]?.name !== operation.topic)
       throw new TrialError(
@@ -50,11 +50,11 @@ export function* runHost(
   definition: ResolvedService,
   runtime: ServiceRuntime,
   parts: Parts,
-  context: ClientContext,
+  context: HostContext,
   loaded: readonly string[],
 ) {
-  const operations = [...context.allOperations, ...stepsOf(RECOVERY_INPUT.in(context.outside)?.series)]
-  const surroundings = TrialFeeds.of(definition, parts.schemas, operations, context.outside)
+  const operations = [...context.allOperations, ...stepsOf(context.runState.given.recoveryInput?.series)]
+  const surroundings = TrialFeeds.of(definition, parts.schemas, operations, context.runState)
   const database = parts.databases.find(({ name: host }) => host === context.env.node)
   checkSends(definition, context)
   const sender = withoutLoadedFeeds(context, loaded)
@@ -74,7 +74,7 @@ function runProgram(
   definition: ResolvedService,
   runtime: ServiceRuntime,
   { programs, folder, sqlite }: Parts,
-  context: ClientContext,
+  context: HostContext,
 ): Task<void> {
   const { spec, operations } = context
   const run = operations.find(operation => operation.f === 'run')!

@@ -17,8 +17,8 @@ import type { StartOptions } from '../definition/programs.ts'
 import type { UnsupportedVersion } from '../../kafka/wire/unsupported-version.ts'
 import type { RunCoverage } from './coverage/run-coverage.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
-import type { ConsumerCall } from './traffic/consumer-account.ts'
 import type { FetchControl } from '../../simulator/api/observations/service.ts'
+import type { ConsumerCall } from '../record/account.ts'
 
 export interface ServiceRuntime {
   /** Starts a process that lives no longer than `surroundings.env`, and reports its output and connections. */

@@ -6,12 +6,11 @@
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { isLoggedError, messageOf } from '../../base/text/log-message.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
-import { OutsideKey } from '../../../workloads/outside.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { Crashes } from './crashes.ts'
 import { shortened } from '../../base/text/shortened.ts'
+import type { LoggedError } from '../record/service-record.ts'
 
-export const SERVICE_ACTIVITY = new OutsideKey('service-activity', () => new ServiceActivity())
 /** After an uptime of this length a process has recovered from its last failure. */
 const RECOVERED_US = msToUs(10_000)
 /** Longer than a supervisor waits before it starts a process again: after this time it has given up. */
@@ -42,11 +41,6 @@ interface Process {
   failedAt: Micros | undefined
   isDown: boolean
   withHostPaths?: ((text: string) => string) | undefined
-}
-
-export interface LoggedError {
-  readonly text: string
-  readonly time: Micros
 }
 
 interface EndOfProcess {

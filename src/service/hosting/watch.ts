@@ -2,13 +2,9 @@
  * Declares the details that `trial init` and `trial doctor` collect while a service is running without faults. They
  * are plain data and not classes, because a config file may have loaded this package a second time.
  */
-import { optionalKey } from '../../../workloads/outside.ts'
 import type { EndedStatement } from './probe.ts'
 import type { OutsideCall } from './runtime.ts'
 import type { SideEffect } from '../side-effects.ts'
-
-/** If the caller of a run sets this key, the run fills in the watch. */
-export const SERVICE_WATCH = optionalKey<ServiceWatch>('service-watch')
 
 interface FailedStatement {
   /** The statement, with its parameters filled in. */

@@ -14,19 +14,12 @@ import {
 import { mayHaveWritten, openItemReads, writtenValue } from '../../../checkers/consistency/created-items.ts'
 import type { ApiCounts } from '../../../checkers/contract.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
-import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { shortened } from '../../base/text/shortened.ts'
 import { apiOf, type ServiceApi } from '../hosting/api/service-api.ts'
-import { sentRequests } from '../hosting/requests/sent-requests.ts'
 import type { Check } from './check.ts'
 import { shownBody } from '../hosting/shown-body.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
-
-/** Holds the calls of the baseline. It is absent for real processes, whose runs begin with a baseline of their own. */
-export const BASELINE_CALLS = optionalKey<readonly ApiCall[]>('service-baseline-calls')
-
-/** Holds the operations whose `request` function has skipped a call of the plan. */
-export const SKIPPED_CALLS = new OutsideKey('service-skipped-calls', () => new Set<string>())
+import type { InputRecord } from '../record/service-record.ts'
 
 const MAX_SHOWN_LENGTH = 300
 /**
@@ -35,29 +28,29 @@ const MAX_SHOWN_LENGTH = 300
  */
 const MIN_UNSHRUNK_CALLS = 8
 
-export const checkApi: Check = ({ definition, run, context, trial: { outside } }) => {
+export const checkApi: Check = ({ definition, run, context, trial: { input }, references }) => {
   const api = apiOf(definition)
   const fewestCalls = definition.records?.[0] ?? Infinity
   // Shrinking may have removed all calls.
   if (api === undefined || run.calls === undefined) return {}
-  const baseline = BASELINE_CALLS.in(outside) ?? []
+  const baseline = references.baselineCalls ?? []
   const calls = api.checkedCalls(run.calls, baseline)
-  const skipped = coded('calls-untested', whyOperationIsSkipped([...calls, ...baseline], outside))
+  const skipped = coded('calls-untested', whyOperationIsSkipped([...calls, ...baseline], input))
   if (calls.length === 0) return { whyPartlyChecked: skipped }
-  const unreadable = coded('calls-untested', whyNoReadSeesWrites(api, [calls, baseline], outside))
+  const unreadable = coded('calls-untested', whyNoReadSeesWrites(api, [calls, baseline], input))
   const { findings, ...checkerResult } = unreadable
     ? { findings: [], ...unreadable }
     : api.ofUser('the model', () => checkCalls(calls, api, context))
   const isShrunk = calls.filter(({ final }) => !final).length < Math.min(MIN_UNSHRUNK_CALLS, fewestCalls)
   const unknown =
     reasonIn(checkerResult) ??
-    coded('requests-failed', whyOperationAlwaysFails(api, calls, baseline, outside)) ??
+    coded('requests-failed', whyOperationAlwaysFails(api, calls, baseline, input)) ??
     coded('requests-failed', whyReadsOrWritesAllFail(api, isShrunk ? [...calls, ...baseline] : calls)) ??
     skipped ??
     coded('calls-untested', whyWritesAreEqual(api, [...calls, ...baseline])) ??
     coded('calls-untested', whyReadsAreDiscarded(api, calls)) ??
-    coded('requests-failed', whyModelIsUntested(api, [calls, baseline], outside)) ??
-    whyFinalReadsAreMissing(api, calls, outside)
+    coded('requests-failed', whyModelIsUntested(api, [calls, baseline], input)) ??
+    whyFinalReadsAreMissing(api, calls, input)
   return { findings, whyPartlyChecked: unknown, counts: { api: countsOf(api, calls), hasOthers: true } }
 }
 
@@ -79,18 +72,18 @@ function whyOperationAlwaysFails(
   api: ServiceApi,
   calls: readonly ApiCall[],
   baseline: readonly ApiCall[],
-  outside: ReadonlyOutside,
+  input: InputRecord,
 ) {
   for (const f of api.functions) {
     const ofOperation = calls.filter(call => call.f === f)
     if (ofOperation.length > 0 && ![...ofOperation, ...baseline].some(call => call.f === f && isOk(call)))
-      return `no ${f} has succeeded; the last one got ${responseText(ofOperation, outside)}`
+      return `no ${f} has succeeded; the last one got ${responseText(ofOperation, input)}`
   }
   return undefined
 }
 
-function whyOperationIsSkipped(calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
-  const f = [...SKIPPED_CALLS.in(outside)].find(one => !calls.some(call => call.f === one && !call.final))
+function whyOperationIsSkipped(calls: readonly ApiCall[], input: InputRecord): string | undefined {
+  const f = [...input.skippedCalls].find(one => !calls.some(call => call.f === one && !call.final))
   return f && `no ${f} was sent, because its \`request\` has skipped every call`
 }
 
@@ -122,17 +115,17 @@ function whyReadsAreDiscarded(api: ServiceApi, calls: readonly ApiCall[]): strin
 }
 
 /** A consistency model is untested if all reads that would test it fail, as when the session's token is refused. */
-function whyModelIsUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
+function whyModelIsUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], input: InputRecord) {
   const keys = runs.flatMap(calls => readsByKey(calls, api))
   const untested = api.consistency.find(
     one => one !== 'linearizable' && one !== 'convergent' && !keys.some(reads => reads.hasTested(one)),
   )
   const failed = runs[0]!.filter(call => call.f === 'read' && !isOk(call))
-  return untested && `no read that would test ${untested} has succeeded${lastResponse(failed, outside)}`
+  return untested && `no read that would test ${untested} has succeeded${lastResponse(failed, input)}`
 }
 
-const lastResponse = (failed: readonly ApiCall[], outside: ReadonlyOutside): string =>
-  failed.length === 0 ? '' : `; the last one got ${responseText(failed, outside)}`
+const lastResponse = (failed: readonly ApiCall[], input: InputRecord): string =>
+  failed.length === 0 ? '' : `; the last one got ${responseText(failed, input)}`
 
 /**
  * The final reads after the faults come in rounds. Only a round after the deadline for convergence, and the last round,
@@ -141,7 +134,7 @@ const lastResponse = (failed: readonly ApiCall[], outside: ReadonlyOutside): str
 function whyFinalReadsAreMissing(
   api: ServiceApi,
   calls: readonly ApiCall[],
-  outside: ReadonlyOutside,
+  input: InputRecord,
 ): UnknownReason | undefined {
   const finals = calls.flatMap(({ final }) => final ?? [])
   if (finals.length === 0 && api.consistency.includes('convergent'))
@@ -151,13 +144,12 @@ function whyFinalReadsAreMissing(
     )
   for (const { round } of [...finals.filter(({ isOverdue }) => isOverdue), ...finals.slice(-1)]) {
     const failure = whyFinalReadsFail(calls, api, round)
-    if (failure)
-      return coded('not-recovered', `after the faults, ${failure.text}${lastResponse(failure.calls, outside)}`)
+    if (failure) return coded('not-recovered', `after the faults, ${failure.text}${lastResponse(failure.calls, input)}`)
     const open = openItemReads(calls, round, api.consistency.includes('convergent'))
     if (open.length > 0)
       return coded(
         'not-recovered',
-        `after the faults, the final reads of an older item kept failing${lastResponse(open, outside)}`,
+        `after the faults, the final reads of an older item kept failing${lastResponse(open, input)}`,
       )
   }
   return undefined
@@ -170,7 +162,7 @@ const hasSeenWrite = (api: ServiceApi, calls: readonly ApiCall[]): boolean =>
  * Detects that no read ever returns a written value. A wrong path or `result` in the definition would otherwise look
  * like a service that loses every write.
  */
-function whyNoReadSeesWrites(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
+function whyNoReadSeesWrites(api: ServiceApi, runs: readonly (readonly ApiCall[])[], input: InputRecord) {
   const [calls = []] = runs
   const write = calls.findLast(one => one.f !== 'read' && isOk(one))
   const read = calls.findLast(one => one.f === 'read' && isOk(one))
@@ -181,7 +173,7 @@ function whyNoReadSeesWrites(api: ServiceApi, runs: readonly (readonly ApiCall[]
   )
   return (
     `no read has returned a written value, not even without faults. After ${written} came ${got}, ` +
-    `from the response ${responseText([readOfKey], outside)}. Check \`request\` and \`result\` of both operations`
+    `from the response ${responseText([readOfKey], input)}. Check \`request\` and \`result\` of both operations`
   )
 }
 
@@ -195,9 +187,9 @@ function whyReadsOrWritesAllFail(api: ServiceApi, calls: readonly ApiCall[]): st
 }
 
 /** Describes the response to the last of these calls that has reached an instance. */
-function responseText(calls: readonly ApiCall[], outside: ReadonlyOutside): string {
+function responseText(calls: readonly ApiCall[], input: InputRecord): string {
   const { id, completed } = calls.findLast(({ host }) => host !== null) ?? calls.at(-1)!
-  const response = sentRequests(outside).find(request => request.id === id)?.response
+  const response = input.requests.find(request => request.id === id)?.response
   if (response === undefined) return `no response (${completed.error})`
   return shortened(`${response.status} ${shownBody(response)}`.replace(/\s+/g, ' ').trim(), MAX_SHOWN_LENGTH)
 }

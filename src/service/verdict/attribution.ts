@@ -5,12 +5,12 @@
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { type CheckFindingsOptions, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../hosting/traffic/client-libraries.ts'
-import { type ServiceActivity } from '../hosting/service-activity.ts'
-import { type ServiceTraffic } from '../hosting/traffic/service-traffic.ts'
 import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
-import type { ReadonlyOutside } from '../../../workloads/outside.ts'
-import { RECOVERY_VERDICT } from './progress/recovery.ts'
 import type { Finding } from '../../../checkers/contract.ts'
+import type { ActivityRecord } from '../record/service-record.ts'
+import { NO_RECOVERY_PROBLEM, type RecoveryVerdict } from './progress/recovery.ts'
+import type { TrafficRecord } from '../record/traffic-record.ts'
+import { causeOfLack, causeOfSurplus } from '../record/seen-offsets.ts'
 
 /** Returns the id of the input record or request. Only findings of the default check have one. */
 const idOf = (finding: UserFinding): number | undefined => serviceEvidence(finding).id
@@ -20,7 +20,7 @@ const idOf = (finding: UserFinding): number | undefined => serviceEvidence(findi
  * default check. The finding names an id, and the recorded traffic shows at which offsets that id has been.
  */
 export function breachFinder(
-  { records }: ServiceTraffic,
+  { seenOffsets }: TrafficRecord,
   userFindings: readonly UserFinding[],
 ): NonNullable<CheckFindingsOptions['breachesOf']> {
   return (found, breaches, log) => {
@@ -29,16 +29,16 @@ export function breachFinder(
     // Any of the records that wrote a row or a key may explain its value.
     if ('difference' in serviceEvidence(found) || 'impossible' in serviceEvidence(found)) return undefined
     const isLoss = found.anomaly === 'never-handled' || found.anomaly === SKIPPED_BY_NEW_GROUP
-    return [isLoss ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
+    return [isLoss ? causeOfLack(seenOffsets, id, breaches, log) : causeOfSurplus(seenOffsets, id, breaches, log)]
   }
 }
 
 interface ObservedClients {
-  readonly traffic: ServiceTraffic
-  readonly activity: ServiceActivity
+  readonly traffic: TrafficRecord
+  readonly activity: ActivityRecord
   /** The entry file of each program, from which its installed client library is found. */
   readonly entries: ReadonlyMap<string, string>
-  readonly outside?: ReadonlyOutside
+  readonly recovery?: RecoveryVerdict
 }
 
 /**
@@ -48,11 +48,10 @@ interface ObservedClients {
 export function clientBugAttributor(
   userFindings: readonly UserFinding[],
   stalls: readonly UserFinding[],
-  { traffic, activity: { failedPrograms }, entries, outside = new Map() }: ObservedClients,
+  { traffic, activity: { failedPrograms }, entries, recovery = NO_RECOVERY_PROBLEM }: ObservedClients,
 ): NonNullable<CheckFindingsOptions['attribute']> {
-  const { sights, blockages, abortedIds, neverRead: unread = [], wasRebalancing, livelock } = traffic
-  const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
-  const recovery = RECOVERY_VERDICT.in(outside)
+  const { sights, blockages, abortedIds, neverRead: unread, wasRebalancing, livelock } = traffic
+  const bugs = new ClientBugs({ entries, sights, blockages, abortedIds })
   return (finding, found) => {
     if (stalls.includes(found) && livelock !== undefined) return bugs.mention(finding)
     if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
@@ -70,10 +69,10 @@ export function clientBugAttributor(
  */
 export function attributeRefusals(
   finding: Finding,
-  { sights, blockages, abortedIds }: ServiceTraffic,
+  { sights, blockages, abortedIds }: TrafficRecord,
   entries: ObservedClients['entries'],
 ) {
-  const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
+  const bugs = new ClientBugs({ entries, sights, blockages, abortedIds })
   const failedPrograms = [...sights].flatMap(([program, seen]) => (seen.has('silent connection') ? program : []))
   return bugs.ofStall(finding, { unread: [], failedPrograms, wasRebalancing: false })
 }

@@ -2,18 +2,20 @@
 import type { CheckContext, Note, SinkCounts } from '../../../checkers/contract.ts'
 import type { AllowedDamage } from '../../../checkers/exemptions.ts'
 import type { UnknownVerdict } from '../../../checkers/verdict.ts'
-import type { RunToCheck } from '../../../workloads/contract.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import type { ServiceActivity } from '../hosting/service-activity.ts'
-import type { ServiceTraffic } from '../hosting/traffic/service-traffic.ts'
 import type { CheckedRun } from './ids/id-findings.ts'
+import type { ActivityRecord, ServiceRecord } from '../record/service-record.ts'
+import type { ServiceReferences } from './service-references.ts'
+import type { TrafficRecord } from '../record/traffic-record.ts'
 
-/** What every check gets. */
+/** What every check gets. `run` is the record `trial` in the terms of the definition. */
 export interface CheckedTrial extends CheckedRun {
-  readonly trial: RunToCheck
+  readonly trial: ServiceRecord
+  readonly references: ServiceReferences
+  /** These three are parts of `trial`. */
   readonly context: CheckContext
-  readonly traffic: ServiceTraffic
-  readonly activity: ServiceActivity
+  readonly traffic: TrafficRecord
+  readonly activity: ActivityRecord
 }
 
 export interface CheckOutcome {

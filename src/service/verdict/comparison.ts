@@ -6,7 +6,6 @@
  * and `unknown` about the whole state comparison.
  */
 import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
-import { optionalKey } from '../../../workloads/outside.ts'
 import type { ServiceBaseline } from './baseline/baseline.ts'
 
 type ByStep<T> = { readonly [id: number]: T }
@@ -166,12 +165,6 @@ export interface ServiceComparison {
    */
   readonly variantRejection?: string
 }
-
-/**
- * The verdict is synchronous, so it cannot await reference runs. They are made before it, and their result is stored
- * under this key in the trial's `outside`, which holds the state that does not belong to a simulated machine.
- */
-export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')
 
 /** A recording may have a further kind of step that leaves the trial unknown. */
 export function readComparison(stored: ServiceComparison): ServiceComparison {

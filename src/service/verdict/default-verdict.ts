@@ -35,11 +35,11 @@ export interface DefaultVerdict extends CheckOutcome {
 
 export const checkResults: Check = checked => {
   const { definition, traffic, baseline } = checked
-  const verdict = defaultVerdict(checked, traffic.deployment !== undefined)
+  const verdict = defaultVerdict(checked, traffic.hasDeployment)
   // The first finding names the failure of the trial, so these two precede the duplicates that they explain.
   const findings = [
     ...findNeverCommits(verdict, traffic, definition, baseline),
-    ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
+    ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.groupsOneShort),
     ...verdict.findings,
   ]
   return { ...verdict, findings }

@@ -17,39 +17,35 @@
  * - accounting/account-for-steps.ts: what has the trial checked, and is that enough for a verdict?
  */
 import { allowAnomalies } from '../../../checkers/compose.ts'
-import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
+import type { CheckResult } from '../../../checkers/contract.ts'
 import { coded, type UnknownVerdict, unknownResult, untrusted, withReason } from '../../../checkers/verdict.ts'
-import type { RunToCheck } from '../../../workloads/contract.ts'
 import { checkFindings } from '../../../workloads/user/scripts/finished-trial.ts'
 import { userVerdict } from '../../../workloads/user/scripts/user-check.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { withoutFaults } from './observation/notes.ts'
-import { REAL_TIME_END } from './observation/observation.ts'
 import { observeRun } from './observation/observe-run.ts'
-import { SERVICE_ACTIVITY } from '../hosting/service-activity.ts'
-import { TRAFFIC } from '../hosting/traffic/service-traffic.ts'
 import { appliedConditions } from './accounting/applied-conditions.ts'
 import { checkInput } from './accounting/refused-steps.ts'
 import { checkApi } from './api-verdict.ts'
 import { breachFinder, clientBugAttributor } from './attribution.ts'
 import { type Check, type CheckedTrial, type CheckOutcome, combine } from './check.ts'
 import { comparisonWithoutReferences } from './compare-run.ts'
-import { COMPARISON } from './comparison.ts'
 import { checkResults, findingsIfAllSkipped } from './default-verdict.ts'
 import { isUnknownForLargeRecords, REJECTED_LARGE } from './exemptions/large-records.ts'
 import { checkedRunOf } from './ids/id-findings.ts'
-import { LOST_DEAD_LETTERS } from './ids/lost-dead-letters.ts'
 import { checkOrder } from './order/check-order.ts'
 import { checkPositions, consumerRunOf, findingExplainer } from './positions/check-positions.ts'
 import { checkProgress, isStall } from './progress/no-progress.ts'
 import { checkRecovery } from './progress/recovery.ts'
+import type { ServiceRecord } from '../record/service-record.ts'
+import type { ServiceReferences } from './service-references.ts'
 
 const checkWaitsAndCrashes: Check = ({ definition, trial, context, baseline }) => {
   const { findings, notes } = withoutFaults(trial, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   return { findings, warnings: notes }
 }
 
-const checkDeadLetters: Check = ({ trial }) => ({ findings: LOST_DEAD_LETTERS.in(trial.outside) })
+const checkDeadLetters: Check = ({ references }) => ({ findings: references.lostDeadLetters })
 
 /** The first finding names the failure of the trial, and the first reason says why it is unknown. */
 const CHECKS: readonly Check[] = [
@@ -73,15 +69,13 @@ interface Programs {
 
 export function serviceVerdict(
   definition: ResolvedService,
-  trial: RunToCheck,
-  context: CheckContext,
+  trial: ServiceRecord,
+  references: ServiceReferences,
   { entries, observe = observeRun }: Programs,
 ): CheckResult {
-  const { outside } = trial
-  const traffic = TRAFFIC.in(outside)
-  const activity = SERVICE_ACTIVITY.in(outside)
+  const { traffic, activity, cluster: context } = trial
   // A refused call of a native add-on, or the end of a run's time, may be why the service has not worked.
-  const obstacle = coded('unsupported', activity.refusal) ?? REAL_TIME_END.in(outside)?.unknownReason
+  const obstacle = coded('unsupported', activity.refusal) ?? trial.realTime?.unknownReason
   const unknown = (why: UnknownVerdict) => ({
     ...unknownResult(definition.name, { ...why, ...obstacle, ...coded('unsupported', activity.unsupported) }),
     ...appliedConditions(trial),
@@ -90,11 +84,18 @@ export function serviceVerdict(
     return unknown(coded('final-read-incomplete', 'the final read did not reach the end, so the log is not known'))
   if (traffic === undefined) return unknown(coded('no-input', `no service ever got a record: ${activity.lastOutput}`))
 
-  const run = observe(definition, { ...trial, isDrained: true })
-  const comparison = COMPARISON.in(outside) ?? comparisonWithoutReferences(definition, run)
+  const run = observe(definition, trial)
+  const comparison = references.comparison ?? comparisonWithoutReferences(definition, run)
   // The user must not be advised to accept a loss that a condition may have caused.
   const isFaultFree = context.faultFreeUntil === Infinity && run.hasConditions !== true
-  const checked = { ...checkedRunOf(definition, run, comparison, isFaultFree), trial, context, traffic, activity }
+  const checked = {
+    ...checkedRunOf(definition, run, comparison, isFaultFree),
+    trial,
+    references,
+    context,
+    traffic,
+    activity,
+  }
   const outcome = combine(CHECKS.map(check => check(checked)))
 
   const { whyNothingChecked, explainsIdleness, counts, warnings, risks } = outcome
@@ -114,19 +115,18 @@ export function serviceVerdict(
 function attributed(checked: CheckedTrial, outcome: CheckOutcome, entries: Programs['entries']): CheckResult {
   const { definition, trial, run, context, traffic, activity } = checked
   const { name, requires, allowed, defaultCheck } = definition
-  const { outside } = trial
   const consumers = { writes: run.writes, usuallyCommits: checked.baseline.hasCommits === true }
   const builtIn = outcome.findings.map(findingExplainer(consumerRunOf(definition, trial, consumers)))
   const isAllSkipped = findingsIfAllSkipped(checked).length > 0
   // The user's check is skipped for an unfinished run, because a result that it misses may still have come.
   const skipsCheck = (isAllSkipped && !definition.generator) || run.realTime?.unknownReason !== undefined
-  const ofUser = skipsCheck ? [] : userVerdict(outside).findings
+  const ofUser = skipsCheck ? [] : userVerdict(trial).findings
   const findings = [...builtIn, ...ofUser]
-  const clients = { traffic, activity, entries, outside }
+  const clients = { traffic, activity, entries, recovery: checked.references.recovery }
   const attribute = clientBugAttributor(defaultCheck ? ofUser : findings, builtIn.filter(isStall), clients)
   const breaches = defaultCheck && { breachesOf: breachFinder(traffic, ofUser) }
   const options = { name, findings, requires, allowed, written: traffic.writtenTopics, attribute, ...breaches }
-  const result = checkFindings(options, context, outside)
+  const result = checkFindings(options, context, trial.log)
   // The user's check may use the same names of anomalies, so a built-in finding is recognized by its evidence.
   const evidence = new Set(builtIn.map(finding => finding.evidence))
   const marked = result.findings.map(one => (evidence.has(one.evidence) ? { ...one, isBuiltIn: true as const } : one))
@@ -139,9 +139,9 @@ function attributed(checked: CheckedTrial, outcome: CheckOutcome, entries: Progr
  * A request that the simulated cluster does not support may be the cause of any finding, so only a service that passes
  * despite it keeps its verdict. A service that rejects the large records of `recordSize` has not been tested with them.
  */
-function trusted({ definition, trial, activity }: CheckedTrial, result: CheckResult): CheckResult {
+function trusted({ definition, trial, references, activity }: CheckedTrial, result: CheckResult): CheckResult {
   const unsupported = coded('unsupported', activity.unsupported)
-  if (isUnknownForLargeRecords(definition, result, trial))
+  if (references.rejectsLarge && isUnknownForLargeRecords(definition, result, trial.facts))
     return untrusted(result, unsupported ?? coded('large-record-rejected', REJECTED_LARGE))
   if (unsupported === undefined) return result
   if (allowAnomalies(result, definition.allowed).verdict !== 'valid') return untrusted(result, unsupported)

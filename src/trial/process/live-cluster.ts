@@ -13,7 +13,6 @@ import type { SessionInput } from '../../plan/served-session.ts'
 import { killOf } from '../../plan/sweep/experiment-faults.ts'
 import type { RunningTrial } from '../running-trial.ts'
 import { POSTGRES_HOST } from '../../service/databases/postgres-host.ts'
-import { POSTGRES_RECORDER } from '../../service/databases/postgres/real/real-postgres.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../service/hosting/process/contract.ts'
 import type { Masks } from '../../service/hosting/secrets/masks.ts'
 import { credentialsOfSession } from '../../service/hosting/secrets/run-credentials.ts'
@@ -21,7 +20,7 @@ import type { HttpRequest } from '../../service/hosting/runtime.ts'
 import { isTelemetry } from '../../service/hosting/telemetry.ts'
 import { noRequestedTopics } from '../../service/hosting/traffic/requested-topics.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
-import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../service/hosting/workload/experiment-state.ts'
+import { type ExperimentEvent, RUNNER_HOST } from '../../service/hosting/workload/experiment-state.ts'
 import { Attribution, type AttributionRules } from './traffic/attribution.ts'
 import { KafkaMessages } from '../../service/hosting/injection/kafka-messages.ts'
 import { messageOfCall, StatementMessages } from '../../service/hosting/injection/statement-messages.ts'
@@ -34,11 +33,11 @@ import { KafkaFrames } from './traffic/kafka-frames.ts'
 import { LiveSimulation } from './live-simulation.ts'
 import { MAX_FAILED_STARTS, scaledTimeout, SURVEY_CRASHES, SURVEY_RESTART_MS } from './wait-limits.ts'
 import type { RecordedEvent } from '../../service/hosting/process/events.ts'
-import { SERVICE_ACTIVITY } from '../../service/hosting/service-activity.ts'
 import { StartOrder } from './start-order.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import { idsOrEntities } from '../../service/hosting/injection/input-records.ts'
 import type { Instance, Readiness } from './instance-state.ts'
+import type { ServiceState } from '../../service/hosting/service-state.ts'
 
 /** A request or response that a gate has intercepted, and that has not been delivered yet. */
 export interface InterceptedMessage {
@@ -67,10 +66,10 @@ const MAX_FAILED_STATEMENTS = 3
  */
 const MAX_UNTRACKED_CALLS = 4
 
-export class LiveCluster extends LiveSimulation implements LiveSession, Observer {
+export class LiveCluster extends LiveSimulation<ServiceState> implements LiveSession, Observer {
   readonly tracker = new RecordTracker(
     () => this.now,
-    id => EXPERIMENT_STATE.in(this.trial.outside).requestOutcomes.get(id),
+    id => this.trial.runState.experiments.requestOutcomes.get(id),
   )
   readonly attribution: Attribution
   readonly activity = new ProcessActivity(() => this.now)
@@ -154,17 +153,17 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     if (event.kind === 'process-stopped') setImmediate(() => this.applyInput(['expire', host]))
   }
 
-  override attach(trial: RunningTrial): void {
+  override attach(trial: RunningTrial<ServiceState>): void {
     super.attach(trial)
-    POSTGRES_RECORDER.set(trial.outside, {
+    trial.runState.postgresRecorder = {
       enter: event => this.applyInput(['service', POSTGRES_HOST, event]),
       keep: event => this.recordOnly(POSTGRES_HOST, event),
-    })
+    }
   }
 
   /** Describes a request that a process has sent in a version that the cluster does not serve. */
   get unsupported(): string | undefined {
-    return SERVICE_ACTIVITY.in(this.trial.outside).unsupported
+    return this.trial.runState.activity.unsupported
   }
 
   get conditions(): Conditions {
@@ -253,7 +252,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
         )
       : new StatementMessages(
           { ...wire, follow, isEntity: tracker.hasEntity },
-          this.trial.outside,
+          this.trial.runState,
           tracker.has,
           text => {
             activity.noteError(text)

@@ -24,6 +24,7 @@ import type { ProcessPlan } from './process-plan.ts'
 import { LiveCluster } from './live-cluster.ts'
 import type { RelayWait } from './experiments/relay-wait.ts'
 import { mayMigrate } from './start-order.ts'
+import type { ServiceState } from '../../service/hosting/service-state.ts'
 
 export interface LiveOptions {
   /** If this is empty and the service takes no requests, the run only learns which topics the service asks for. */
@@ -109,14 +110,14 @@ export class LiveRun {
   }
 
   /** Starts the processes, lets `work` feed them once they are ready, and stops them. */
-  async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
+  async serve(trial: RunningTrial<ServiceState>, work: () => Promise<void>): Promise<void> {
     const { cluster, runner, processes } = this
     const { feeds, signal } = this.options
     const interrupt = (): void => cluster.fail(INTERRUPTED)
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
     try {
-      await processes.open(trial.outside, signal)
+      await processes.open(trial.runState, signal)
       cluster.begin(() => processes.turned())
       if (signal?.aborted === true) interrupt()
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)

@@ -13,6 +13,7 @@ import { credentialsOfSession } from '../../service/hosting/secrets/run-credenti
 import { type ExperimentEvent, RUNNER_HOST } from '../../service/hosting/workload/experiment-state.ts'
 import { noteHeldCredentials } from './held-credentials.ts'
 import { asService } from '../../../workloads/kinds.ts'
+import type { RunState } from '../../../workloads/run-state.ts'
 
 /** An input without its first element, which is its time. */
 type WithoutTime<T> = T extends readonly [unknown, ...infer R] ? R : never
@@ -21,18 +22,18 @@ const POLL_INTERVAL_MS = 20
 /** The wall clocks of the cluster are corrected when they lag behind real time by more than this. */
 const MAX_CLOCK_LAG_MS = 1_000
 
-export abstract class LiveSimulation {
+export abstract class LiveSimulation<State extends RunState> {
   /** The recording of the run. */
   readonly inputs: SessionInput[] = []
   /** Maps each host to its current process. A restart replaces the entry with a new object. */
   abstract readonly instances: ReadonlyMap<string, { readonly program: string | undefined }>
   /** Set by `attach`. */
-  trial!: RunningTrial
+  trial!: RunningTrial<State>
   private clock: LiveClock | undefined = undefined
   private startedAt: Micros = 0
   private failure: { readonly error: unknown } | undefined = undefined
 
-  attach(trial: RunningTrial): void {
+  attach(trial: RunningTrial<State>): void {
     this.trial = trial
     this.startedAt = trial.world.now
   }

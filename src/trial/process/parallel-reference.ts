@@ -5,12 +5,12 @@
 import type { Switches } from '../../config/switches.ts'
 import { hasPglite } from '../../service/definition/own-databases.ts'
 import { storesOf } from '../../service/definition/stores.ts'
-import { RowHistory } from '../../service/verdict/observation/row-history.ts'
 import { chooseNetwork } from '../../service/hosting/process/network/choose-network.ts'
 import { commandOf, type CommandService } from '../../service/hosting/workload/command-workload.ts'
 import { feedsNamed } from './learned-feeds.ts'
 import { type ReferenceInput, type ReferenceRun, type ReferenceSource, runReference } from './run-reference.ts'
 import type { CommandWorkload } from '../../../workloads/kinds.ts'
+import { RowHistory } from '../../service/record/row-history.ts'
 
 /** A request is plain data, so that it can be sent to a thread. */
 export interface ReferenceRequest extends Pick<ReferenceSource, 'seed' | 'batches' | 'baseline' | 'metadata'> {

@@ -3,7 +3,6 @@
  * without faults), runs some experiments, and checks the result against reference runs.
  */
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
-import type { FinishedRun, PlanFacts } from '../../../workloads/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { attributeRun } from '../attribution/attribute-findings.ts'
 import { runServed } from '../run-plan.ts'
@@ -12,7 +11,7 @@ import { runMasked } from '../users/masked-run.ts'
 import type { Connections } from '../../service/hosting/process/contract.ts'
 import type { RequestedTopics } from '../../service/hosting/traffic/requested-topics.ts'
 import type { ServiceComparison } from '../../service/verdict/comparison.ts'
-import { commandOf, LEARNED } from '../../service/hosting/workload/command-workload.ts'
+import { commandOf, learnedIn } from '../../service/hosting/workload/command-workload.ts'
 import type { ExperimentRunner } from './experiments/experiment-runner.ts'
 import type { FinishedExperiment } from './experiments/running-experiment.ts'
 import type { ProcessBaseline } from './traffic/process-baseline.ts'
@@ -26,13 +25,15 @@ import type { ProcessReferences, ReferenceRunner } from './process-references.ts
 import { harnessLimitsHit } from './recording-warnings.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { type ProcessPlan, processPlan } from './process-plan.ts'
-import type { Outside } from '../../../workloads/outside.ts'
 import { allInputOf, BASELINE_BATCHES } from './input-batches.ts'
 import type { InputBatch } from '../../plan/sweep/candidate.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { Conditions } from '../../config/conditions.ts'
-import { newWatch, SERVICE_WATCH } from '../../service/hosting/watch.ts'
+import { newWatch } from '../../service/hosting/watch.ts'
 import type { CommandWorkload } from '../../../workloads/kinds.ts'
+import type { ServiceRecord } from '../../service/record/service-record.ts'
+import type { ServiceState, ServiceTypes } from '../../service/hosting/service-state.ts'
+import type { ServiceSettings } from '../../service/references/service-settings.ts'
 
 export type RunPhase = 'starting' | 'baseline' | 'checking'
 
@@ -85,9 +86,9 @@ export interface ProcessRun {
   readonly singleInstanceReason: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
-  readonly facts: PlanFacts
-  /** The state that the run has kept outside the simulation, such as the side effects. */
-  readonly outside: Outside
+  readonly record: ServiceRecord
+  /** For `trial init`, which goes on to query the databases. */
+  readonly runState: ServiceState
   readonly connections: Connections
   /** The feeds of which a record has led to a write. */
   readonly busyFeeds: ReadonlySet<string>
@@ -112,20 +113,21 @@ export async function runProcesses(workload: CommandWorkload, options: ProcessRu
   const { cluster, runner } = live
   const plan = { ...planWithoutRecording, served: { ...planWithoutRecording.served!, inputs: cluster.inputs } }
   const mechanisms = new MechanismRecorder()
-  const state: RunState = { baseline: options.baseline, finished: [] }
+  const state: RunSoFar = { baseline: options.baseline, finished: [] }
   const references: TracedReference[] = []
-  const serve = (trial: RunningTrial) => {
-    // The watch collects what is needed to diagnose a failing baseline.
-    if (options.baseline === undefined) SERVICE_WATCH.set(trial.outside, newWatch())
-    return live.serve(trial, async () => {
+  let record!: ServiceRecord
+  // The watch collects what is needed to diagnose a failing baseline.
+  const given: ServiceSettings = options.baseline === undefined ? { watch: newWatch() } : {}
+  const serve = (trial: RunningTrial<ServiceState>) =>
+    live.serve(trial, async () => {
       options.onPhase?.('baseline')
       await runBaselineAndExperiments(runner, planned, options, state)
       options.onPhase?.('checking')
     })
-  }
-  const beforeVerdict = async (run: FinishedRun): Promise<void> => {
+  const beforeVerdict = async (run: ServiceRecord): Promise<void> => {
+    record = run
     if (!run.isDrained || !needsReferences(live, options, state)) return
-    const definition = LEARNED.in(run.outside)!
+    const definition = learnedIn(run, service.definition)
     const source = { ...options, baseline: state.baseline, batches }
     if (plan.conditions?.recordSize && (await options.references.rejectsLarge(observeRun(definition, run), source)))
       cluster.append({ rejectsLarge: true })
@@ -140,14 +142,13 @@ export async function runProcesses(workload: CommandWorkload, options: ProcessRu
   }
   const result = await runMasked(plan, workload, {}, async () => {
     await workload.prepare(plan.served.migratedAtMs)
-    const observers = [...live.observers, mechanisms]
-    const checked = await runServed(planWithoutRecording, workload, serve, { observers, beforeVerdict }).finally(() =>
-      workload.ended(),
-    )
+    const served = { given, observers: [...live.observers, mechanisms], beforeVerdict }
+    const run = runServed<ServiceTypes>(planWithoutRecording, workload, serve, served)
+    const checked = await run.finally(() => workload.ended())
     return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)
   })
   const { output, connections } = live
-  const { facts, outside } = cluster.trial
+
   // The definition decides on broken records and late topics. They are stored, so that a token survives its changes.
   const dependsOnDefinition =
     (plan.conditions?.brokenRecords && service.definition.brokenRecords) || plan.conditions?.lateTopics
@@ -165,8 +166,8 @@ export async function runProcesses(workload: CommandWorkload, options: ProcessRu
     relayNotAwaited: [...runner.waits.relayNotAwaited],
     crossesWindow: currentWindow() !== firstWindow,
     output: [...output, ...harnessLimitsHit(plan).filter(line => line !== output.at(-1))],
-    facts,
-    outside,
+    record,
+    runState: cluster.trial.runState,
     connections,
     ...trafficOf(live, options),
   }
@@ -194,17 +195,17 @@ function trafficOf({ cluster, runner }: LiveRun, options: ProcessRunOptions) {
 function needsReferences(
   { cluster, runner }: LiveRun,
   { isSurvey }: ProcessRunOptions,
-  { baseline }: RunState,
+  { baseline }: RunSoFar,
 ): boolean {
   const messages = runner.checkedIds.map(id => cluster.tracker.messagesOf(id))
   if (runner.singleInstanceReason !== undefined || messages.every(recordMessages => recordMessages.length === 0))
     return false
-  const checksState = LEARNED.in(cluster.trial.outside)!.defaultCheck
+  const checksState = cluster.trial.runState.learnedDefinition!.defaultCheck
   // The traffic has shown no write, but a database function may have written something.
   if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
   if (isSurvey !== true) return true
   // Only a reference run shows which records the service ignores, and which steps leave no id of their own.
-  const { feeds, entities = [] } = LEARNED.in(cluster.trial.outside)!
+  const { feeds, entities = [] } = cluster.trial.runState.learnedDefinition!
   if (checksState && (entities.length > 0 || feeds.some(({ filtered }) => filtered))) return true
   // An id in an internal topic is no result, so only the comparison can check an aggregate that is made from it.
   const writes = messages.map(recordMessages =>
@@ -219,7 +220,7 @@ function needsReferences(
 }
 
 /** What a run has produced so far. */
-interface RunState {
+interface RunSoFar {
   baseline: ProcessBaseline | undefined
   comparison?: ServiceComparison | undefined
   readonly finished: FinishedExperiment[]
@@ -230,7 +231,7 @@ async function runBaselineAndExperiments(
   runner: ExperimentRunner,
   { plan, batches }: ProcessPlan,
   options: ProcessRunOptions,
-  state: RunState,
+  state: RunSoFar,
 ) {
   const baseline = await runner.runBaseline(batches, options.baseline)
   if (baseline === undefined) return

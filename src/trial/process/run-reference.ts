@@ -2,16 +2,14 @@
  * Performs one reference run with real processes: a single instance gets the records of a trial without faults. The
  * final state of its databases and topics is what the trial's final state is compared with.
  */
-import type { FinishedRun } from '../../../workloads/contract.ts'
-import { EXCEEDED_LIMIT, IS_INPUT_SENT } from '../../../workloads/outside.ts'
 import type { Millis } from '../../base/time.ts'
 import { runServed } from '../run-plan.ts'
-import { type ReferenceStep, SERIAL_INPUT, type SerialInput } from '../../service/verdict/baseline/reference-runs.ts'
+import type { ReferenceStep, SerialInput } from '../../service/verdict/baseline/reference-runs.ts'
 import type { RunObservation } from '../../service/verdict/observation/observation.ts'
 import { observeRun } from '../../service/verdict/observation/observe-run.ts'
 import { CALLER_HOST } from '../../service/hosting/requests/sent-requests.ts'
 import { FIRST_ID } from '../../service/side-effects.ts'
-import { commandOf, LEARNED } from '../../service/hosting/workload/command-workload.ts'
+import { commandOf, learnedIn } from '../../service/hosting/workload/command-workload.ts'
 import { allInputOf } from './input-batches.ts'
 import type { InputBatch } from '../../plan/sweep/candidate.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
@@ -21,6 +19,9 @@ import { withMovedInput } from '../../plan/service/moved-input.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import type { TracedReference } from '../running-trial.ts'
 import type { CommandWorkload } from '../../../workloads/kinds.ts'
+import type { ServiceRecord } from '../../service/record/service-record.ts'
+import type { ServiceSettings } from '../../service/references/service-settings.ts'
+import type { ServiceTypes } from '../../service/hosting/service-state.ts'
 
 export const MINUTE_MS = 60_000
 
@@ -81,7 +82,7 @@ export async function runReference(
     startedAt = Date.now()
     if (beforeMinuteMs !== undefined) startedAt += MINUTE_MS - ((startedAt + beforeMinuteMs) % MINUTE_MS)
     await cluster.until(() => Date.now() >= startedAt)
-    const isSent = (): boolean => IS_INPUT_SENT.in(cluster.trial.outside) === true
+    const isSent = (): boolean => cluster.trial.runState.isInputSent
     await runner.runSerial(
       records.filter(({ id }) => sentIds.has(FIRST_ID + id)),
       isSent,
@@ -89,32 +90,26 @@ export async function runReference(
       stopsEarly,
     )
   }
-  let finished!: FinishedRun
+  let finished!: ServiceRecord
   const trace = new ColumnarTrace()
   // The trial that asked for this reference run may have left state in this thread, which must be cleared first.
   workload.ended()
   await workload.prepare(planned.plan.served!.migratedAtMs)
-  await runServed(
-    planned.plan,
-    workload,
-    trial => {
-      SERIAL_INPUT.set(trial.outside, input)
-      return live.serve(trial, work)
-    },
-    {
-      trace,
-      observers: live.observers,
-      checkers: [],
-      coverage: false,
-      beforeVerdict: async run => void (finished = run),
-    },
-  ).finally(() => workload.ended())
+  const given: ServiceSettings = { serialInput: input }
+  await runServed<ServiceTypes>(planned.plan, workload, trial => live.serve(trial, work), {
+    given,
+    trace,
+    observers: live.observers,
+    checkers: [],
+    coverage: false,
+    beforeVerdict: async run => void (finished = run),
+  }).finally(() => workload.ended())
   if (stopsEarly && !runner.hasFlushed(source.baseline!)) {
     needsCommitInterval.add(workload)
     return runReference(workload, source, input)
   }
-  const observation = observeRun(LEARNED.in(finished.outside)!, finished)
-  const failure = runner.unknownReason ?? EXCEEDED_LIMIT.in(finished.outside)
+  const observation = observeRun(learnedIn(finished, service.definition), finished)
+  const failure = runner.unknownReason ?? finished.exceededLimit
   return {
     observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure.reason },
     traced: { plan: planned.plan, history: finished.history, trace },

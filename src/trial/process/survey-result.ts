@@ -3,10 +3,11 @@
  * processes. They learn the latter from a survey, which is a run without faults (see `run-survey.ts`).
  */
 import type { Finding } from '../../../checkers/contract.ts'
-import type { FinishedRun } from '../../../workloads/contract.ts'
 import type { Millis } from '../../base/time.ts'
 import type { RequestedTopics } from '../../service/hosting/traffic/requested-topics.ts'
 import type { RefusedConnection } from '../../plan/sweep/sweep.ts'
+import type { FinishedRun } from '../record-run.ts'
+import type { ServiceTypes } from '../../service/hosting/service-state.ts'
 
 /** What this machine can do for real processes. */
 export interface NetworkAbilities {
@@ -56,5 +57,5 @@ export interface CommandSurvey {
   /** How long a record may wait for a commit. This is only set if commits are so rare that trials become slow. */
   readonly rareCommits?: { readonly waitMs: Millis; readonly hasStreams: boolean }
   /** The finished run, or undefined if no process was started. */
-  readonly run?: (FinishedRun & { readonly topics: RequestedTopics }) | undefined
+  readonly run?: (FinishedRun<ServiceTypes> & { readonly topics: RequestedTopics }) | undefined
 }

@@ -2,15 +2,17 @@
 import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
-import { CLIENT_SETTINGS, type SharedInstanceId } from '../../../workloads/user/scripts/client-settings.ts'
+import type { SharedInstanceId } from '../../../workloads/user/scripts/client-settings.ts'
 import type { AbandonedTransaction } from './abandoned-transactions.ts'
 import type { RunningTrial } from '../running-trial.ts'
+import { hasUserState } from '../../../workloads/user/user-state.ts'
 
 type Describe = (host: string) => string
 
 export function withClientHints(trial: RunningTrial, result: CheckResult): CheckResult {
-  const { outside, abandonedTransactions, describeClient } = trial
-  const settings = CLIENT_SETTINGS.in(outside)
+  if (!hasUserState(trial)) return result
+  const { runState, abandonedTransactions, describeClient } = trial
+  const settings = runState.clientSettings
   const hints = [
     ...abandonedTransactions.all.slice(0, 1).map(one => abandonedHint(one, describeClient)),
     ...settings.sharedInstanceIds.map(one => sharedHint(one, describeClient)),

@@ -3,7 +3,6 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
-import { ExceededLimit } from '../../../workloads/outside.ts'
 import { limitedControlRuns } from '../run-plan.ts'
 import {
   canBeMixed,
@@ -20,6 +19,7 @@ import { surveyPoints } from './scenario-trial.ts'
 import { countsAs, type RunList } from '../../plan/conditions/run-list.ts'
 import { givesOnlyRisks, unstatedOf } from '../../plan/conditions/unstated.ts'
 import type { ServiceWorkload, SimulatedService } from '../../../workloads/kinds.ts'
+import { ExceededLimit } from '../../../workloads/run-record.ts'
 
 const ofBaselines = new WeakMap<SimulatedService, string | undefined>()
 const ofBriefRuns = new WeakMap<SimulatedService, string | undefined>()

@@ -1,8 +1,7 @@
 /** Makes the further runs that the report of a simulated service needs: its reference runs, and its continued run. */
 import { callEvidenceOf } from '../../../checkers/evidence/evidence.ts'
-import { CONTINUED_TRIAL, continuedRuns } from '../../../workloads/continued-trial.ts'
-import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
-import { EXCEEDED_LIMIT, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import { continuedRuns } from '../../../workloads/continued-trial.ts'
+import type { Workload } from '../../../workloads/contract.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -11,13 +10,15 @@ import type { RunningTrial, RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { controlRuns } from './control-runs.ts'
 import { isSimulatedService } from '../../config/workload-kind.ts'
+import type { ReferenceResults, RunRecord } from '../../../workloads/run-record.ts'
 
-type Run = (
-  plan: Plan,
-  workload: Workload,
-  given: ReadonlyOutside | undefined,
-  options: RunOptions,
-) => Promise<FinishedRun>
+type Run = (plan: Plan, workload: Workload, options: RunOptions) => Promise<{ readonly record: RunRecord }>
+
+interface CheckedTrial {
+  readonly record: RunRecord
+  readonly compared?: ReferenceResults
+  readonly result: TrialResult
+}
 
 /** A stall has no final state to compare, and the calls of an API have a story of their own. */
 export const needsReferences = ({ served }: Plan, { findings, drained }: TrialResult): boolean =>
@@ -27,28 +28,28 @@ export const needsReferences = ({ served }: Plan, { findings, drained }: TrialRe
 
 export async function traceFurtherRuns(
   { plan, workload }: RunningTrial,
-  { finished, result }: { readonly finished: FinishedRun; readonly result: TrialResult },
+  { record, compared, result }: CheckedTrial,
   { references, onContinued }: RunOptions,
   run: Run,
 ): Promise<void> {
   // Only the built-in checks see the new steps.
   const isBuiltIn = result.findings.some(one => one.isBuiltIn === true && one.status === 'bad')
-  const continued = isBuiltIn ? CONTINUED_TRIAL.in(finished.outside) : undefined
+  const continued = isBuiltIn ? compared?.continued : undefined
   if (continued !== undefined && onContinued !== undefined) {
     const trace = new ColumnarTrace()
-    const { history } = await run(plan, workload, continued.given, { trace })
+    const { history } = (await run(plan, workload, { trace, given: continued.given })).record
     onContinued({ history: masked(history), trace, addedSteps: continued.addedSteps })
   }
   if (references === undefined || !isSimulatedService(workload)) return
   const runs = controlRuns(plan, workload, async (other, given) => {
     const trace = new ColumnarTrace()
-    const reference = await run(other, workload, given, { trace })
-    if (reference.isDrained && EXCEEDED_LIMIT.in(reference.outside) === undefined)
+    const { record: reference } = await run(other, workload, { trace, given })
+    if (reference.isDrained && reference.exceededLimit === undefined)
       references.push({ plan: other, history: reference.history, trace })
     return reference
   })
   try {
-    await workload.repeatSerially(continued?.run ?? finished, continued ? continuedRuns(runs, continued) : runs)
+    await workload.repeatSerially(continued?.run ?? record, continued ? continuedRuns(runs, continued) : runs)
   } catch (error) {
     // The failure is certain, and must get its report also if the service cannot run serially.
     if (!(error instanceof TrialError)) throw error

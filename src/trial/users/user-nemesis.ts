@@ -4,7 +4,7 @@
  * sleeps or timers ends. Whatever else resumes it, such as a socket, would differ in a replay, so it is an error.
  */
 import { fits } from '../../base/schema.ts'
-import type { ClientContext, Workload } from '../../../workloads/contract.ts'
+import type { Workload } from '../../../workloads/contract.ts'
 import type {
   ClientOperation,
   FaultTarget,
@@ -28,6 +28,7 @@ import { FIRST_NEMESIS_ID, type NemesisPlan } from '../../plan/nemesis-plan.ts'
 import type { Timer } from '../../simulator/api/env.ts'
 import { NemesisTargets } from './nemesis-targets.ts'
 import { asUserWorkload } from '../../../workloads/kinds.ts'
+import type { UserState } from '../../../workloads/user/user-state.ts'
 
 /** The fault phase waits at most this long for the function to return, so that a short plan does not cut it off. */
 const OVERTIME_MS = 20_000
@@ -37,7 +38,7 @@ const ONLY_SLEEP = 'await only nemesis.sleep(ms) or timers: no sockets or files'
 
 interface Trial extends DrivenTrial {
   readonly workload: Workload
-  readonly outside: ClientContext['outside']
+  readonly runState: UserState
   /** Completes when the fault phase is over. */
   readonly stopClients: Future<void>
 }
@@ -169,7 +170,7 @@ export class UserNemesis {
 
   /** The function reads the true time of the simulation, and its timers are sleeps. */
   private globals(): VirtualGlobals {
-    const { world, plan, outside } = this.trial
+    const { world, plan, runState } = this.trial
     return new VirtualGlobals({
       now: () => {
         // Ends a loop that reads the clock without waiting.
@@ -181,7 +182,7 @@ export class UserNemesis {
       draw: index => draw32(plan.rootKey, 'nemesis-globals', index),
       fail: error => void this.fail(error),
       creates: type => {
-        if (noteRealResource(outside, 'the nemesis', type)) keepContextsAfterTrials()
+        if (noteRealResource(runState, 'the nemesis', type)) keepContextsAfterTrials()
       },
     })
   }

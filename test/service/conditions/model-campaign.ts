@@ -7,7 +7,7 @@ import { without } from '../../../src/base/without.ts'
 import { DEFAULT_GENERATE_OPTIONS, type TrialChoice } from '../../../src/plan/generate-options.ts'
 import { pointOfName } from '../../../src/plan/sweep/scenario.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
-import { SENT_WRITES, sentWrites } from '../../../src/service/hosting/injection/sent-writes.ts'
+import { sentWrites } from '../../../src/service/hosting/injection/sent-writes.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { CampaignLength } from '../../../src/campaign/subjects/simulation/campaign-length.ts'
 import { ProbeRuns } from '../../../src/campaign/subjects/simulation/probe-runs.ts'
@@ -57,8 +57,11 @@ async function resultOf(model: Model, fault: string): Promise<TrialResult> {
   const checked = await wholeVerdict({ model, deliveries })
   const { compared } = await verdictOf(model, deliveries)
   const topics = compared.run.writes.map(({ sink }) => sink).filter(sink => sink.startsWith('topic'))
-  const outside = SENT_WRITES.given(new Map(topics.map(sink => [sink.replace('topic', 'before Produce'), sink])))
-  const results = [{ ...checked, ...sentWrites(compared.definition, outside, name => name) }]
+  const points = [...new Set(topics)].map(sink => {
+    const point = sink.replace('topic', 'before Produce')
+    return { point, shownPoint: point, sink }
+  })
+  const results = [{ ...checked, ...sentWrites(compared.definition, points) }]
   const digests = { events: '0'.repeat(16), history: '0'.repeat(16), eventCount: 0 }
   return {
     ...checked,

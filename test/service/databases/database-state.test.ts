@@ -8,10 +8,8 @@ import { databaseRows, skipGeneratedKeys, undeclaredKeys } from '../../../src/se
 import { Databases } from '../../../src/service/databases/mysql/databases.ts'
 import { MYSQL } from '../../../src/service/databases/mysql/engine.ts'
 import { Mysqld } from '../../../src/service/databases/mysql/mysqld.ts'
-import { POSTGRES_DATABASE } from '../../../src/service/databases/postgres-host.ts'
 import { findProgram } from '../../../src/service/databases/stores/find-program.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
-import { ROW_WRITES } from '../../../src/service/hosting/row-writes.ts'
 import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { runControl, runTrial } from '../../../src/trial/run-plan.ts'
@@ -20,6 +18,8 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { createDatabase, Sessions } from './postgres/sessions.ts'
 import { ofService } from '../../workloads/of-kind.ts'
+import type { ServiceTypes } from '../../../src/service/hosting/service-state.ts'
+import { newServiceState } from '../records.ts'
 
 const schemaWith = (key: string): string => `
   create table payments (id ${key}, payment int unique, stored_at timestamp default current_timestamp);
@@ -134,13 +134,13 @@ describe('an UPDATE within WITH', LONG, () => {
 /** Runs the statements, and then payment 1. Ids are shown without `FIRST_ID`. */
 async function observe(store: Store, statements: readonly unknown[]) {
   const workload = service(store, { STATEMENTS: JSON.stringify(statements) }, record => ({ record, id: FIRST_ID + 1 }))
-  const { outside } = await runControl(baselinePlan(workload, 1), workload)
-  const { committed, failed, lastStatementAt } = ROW_WRITES.in(outside)
+  const { runState } = await runControl<ServiceTypes>(baselinePlan(workload, 1), workload)
+  const { committed, failed, lastStatementAt } = runState.rowWrites
   const short = (ids: ReadonlySet<number>): string => [...ids].map(id => id - FIRST_ID).join()
   expect(lastStatementAt).toBe(committed.at(-1)!.time)
   return {
-    outside,
-    rows: databaseRows(outside),
+    runState,
+    rows: databaseRows(runState),
     committed: committed.map(one => [one.table, short(one.ids), short(one.transactionIds), one.isDelete]),
     failed: failed.map(({ table, ids, isConflict }) => [table, short(ids), isConflict]),
   }
@@ -212,7 +212,7 @@ describe('the writes, errors and rows', LONG, () => {
   })
 
   it('of Redis', async () => {
-    const { committed, failed, rows, outside } = await observe('redis', ['set lock:1000011 1', 'incr totals'])
+    const { committed, failed, rows, runState } = await observe('redis', ['set lock:1000011 1', 'incr totals'])
     expect(committed).toEqual([
       ['key lock:*', '11', '11', false],
       ['key payments:*', '1', '1', false],
@@ -220,7 +220,7 @@ describe('the writes, errors and rows', LONG, () => {
     ])
     expect(failed).toEqual([['key totals', '', false]])
     expect(rows).toMatchObject([{ key: ['$key'] }, { key: ['$key', 'value'], row: { value: 'all', score: '5' } }])
-    expect(undeclaredKeys(outside)).toEqual(['key lock:*'])
+    expect(undeclaredKeys(runState)).toEqual(['key lock:*'])
   })
 })
 
@@ -228,8 +228,8 @@ it.for(['postgres', 'mysql', 'mongodb'] as const)('migrations of %s see the time
   const workload = ofService(service(store, {}))
   const dateWith = async (migratedAtMs: number | undefined): Promise<string> => {
     const prepared = { ...workload, prepare: () => workload.prepare(migratedAtMs) }
-    const { outside } = await runControl(baselinePlan(workload, 1), prepared)
-    return String(databaseRows(outside).at(-1)!.row!['since']).slice(0, 10)
+    const { runState } = await runControl<ServiceTypes>(baselinePlan(workload, 1), prepared)
+    return String(databaseRows(runState).at(-1)!.row!['since']).slice(0, 10)
   }
   expect([await dateWith(Date.UTC(2031, 4, 6, 12)), await dateWith(undefined)]).toEqual(['2031-05-06', '2026-01-01'])
 })
@@ -239,11 +239,11 @@ describe('while a client holds locks, rows are read and keys are skipped', LONG,
     const database = await createDatabase(`create table a (n serial); create table b (n serial);
       create sequence small maxvalue 3; create sequence down increment -50; insert into a default values`)
     const sessions = new Sessions(database)
-    const outside = new Map<string, unknown>()
-    POSTGRES_DATABASE.set(outside, database)
+    const runState = newServiceState()
+    runState.postgresDatabase = database
     sessions.run(0, 'begin; update a set n = 7; drop table b')
-    skipGeneratedKeys(outside)
-    expect(databaseRows(outside)).toMatchObject([{ sink: 'table a', row: { n: 1 } }])
+    skipGeneratedKeys(runState)
+    expect(databaseRows(runState)).toMatchObject([{ sink: 'table a', row: { n: 1 } }])
     expect(sessions.run(1, "select nextval('a_n_seq') a, nextval('small') small, nextval('down') down")).toEqual([
       { a: 1_011, small: 2, down: -1_051 },
     ])

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { OperationLog } from '../../../src/service/hosting/operation-log.ts'
 import { type Handler, type Model, outcomeOf, verdictOf } from './model-service.ts'
+import { unreadIn } from '../../../src/service/record/offsets.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id, copy: id, ttl: 1_800_000 })
 
@@ -95,7 +96,7 @@ describe('the baseline', () => {
       log.writes.push({ sink: 'topic work', ids: new Set(), hasChanged: true, time: 0, stored })
     }
     for (const partition of fetched) log.asksFor(partition)
-    const run = { unreadPartitions: log.unreadIn('work') }
+    const run = { unreadPartitions: unreadIn('work', log, log.writes) }
     const { outcome, baseline } = await verdictOf({ handle: bills, baseline: run }, [0, 1])
     expect([outcome, baseline.problem?.code]).toEqual([code === undefined ? 'valid' : 'unknown', code])
   })

@@ -3,11 +3,7 @@ import { expect, it } from 'vitest'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
-import {
-  isUnknownForLargeRecords,
-  REJECTS_LARGE,
-  rejectsLarge,
-} from '../../../src/service/verdict/exemptions/large-records.ts'
+import { isUnknownForLargeRecords, rejectsLarge } from '../../../src/service/verdict/exemptions/large-records.ts'
 
 it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
   [{ conditions: { recordSize: 5_000 } }, 'never-handled', false],
@@ -18,9 +14,9 @@ it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
   'with the options %j, whether %s for a rejected record of 5,000 bytes is unknown is %s',
   (options, anomaly, isUnknown) => {
     const service = resolveService({ name: 'shop', entry: 'main.js', feeds: [{ name: 'orders' }], ...options })
-    const run = { history: [], facts: { conditions: { recordSize: 5_000 } }, outside: REJECTS_LARGE.given(true) }
+    const facts = { conditions: { recordSize: 5_000 } }
     const result = { findings: [{ anomaly }] } as unknown as CheckResult
-    expect(isUnknownForLargeRecords(service, result, run)).toBe(isUnknown)
+    expect(isUnknownForLargeRecords(service, result, facts)).toBe(isUnknown)
   },
 )
 

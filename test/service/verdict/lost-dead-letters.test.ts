@@ -2,11 +2,9 @@
 import { expect, it } from 'vitest'
 import type { ReferenceRuns } from '../../../src/service/verdict/baseline/reference-runs.ts'
 import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
-import { BROKEN_IDS } from '../../../src/service/definition/feeds/broken-records.ts'
-import { SENT_WRITES } from '../../../src/service/hosting/injection/sent-writes.ts'
 import type { RunObservation } from '../../../src/service/verdict/observation/observation.ts'
 import { lostDeadLetters } from '../../../src/service/verdict/ids/lost-dead-letters.ts'
-import type { Outside } from '../../../workloads/outside.ts'
+import { newServiceState, serviceRecordOf } from '../records.ts'
 
 const ID = 1_000_001
 const SINK = 'topic dead'
@@ -28,10 +26,10 @@ it.each([
       sinks: { [SINK]: { role: 'dead-letter', allowed } },
     } as unknown as ResolvedService
     const references = { baseline: async () => runWith(), withoutFaults: async () => runWith(SINK) } as ReferenceRuns
-    const outside: Outside = new Map()
-    BROKEN_IDS.set(outside, new Set([ID]))
-    SENT_WRITES.of(outside).set(POINT, SINK)
-    const trial = { history: [], facts: { conditions: {}, awaitedPoints: [POINT] }, outside }
+    const runState = newServiceState()
+    runState.brokenIds = new Set([ID])
+    runState.sentWrites.set(POINT, SINK)
+    const trial = serviceRecordOf(runState, { facts: { conditions: {}, awaitedPoints: [POINT] } })
     expect(await lostDeadLetters(definition, runWith(), trial, references)).toHaveLength(losses)
   },
 )

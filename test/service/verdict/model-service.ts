@@ -11,15 +11,8 @@ import { repeatedOrder } from '../../../src/service/verdict/baseline/commit-orde
 import type { ReferenceRuns, ReferenceStep } from '../../../src/service/verdict/baseline/reference-runs.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
-import type {
-  ObservedStep,
-  RunObservation,
-  StepInterval,
-} from '../../../src/service/verdict/observation/observation.ts'
+import type { ObservedStep, RunObservation } from '../../../src/service/verdict/observation/observation.ts'
 import { intermediateTopics } from '../../../src/service/verdict/observation/observe-run.ts'
-import { RowHistory } from '../../../src/service/verdict/observation/row-history.ts'
-import type { SinkError, SinkWrite } from '../../../src/service/hosting/operation-log.ts'
-import type { LoggedError } from '../../../src/service/hosting/service-activity.ts'
 import {
   FIRST_ID,
   idsIn,
@@ -34,6 +27,9 @@ import { checkedRunOf } from '../../../src/service/verdict/ids/id-findings.ts'
 import { isFiltered } from '../../../src/service/definition/feeds/filtered.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
 import type { StepOrigin } from '../../../src/service/definition/feeds/seeds.ts'
+import type { LoggedError, StepInterval } from '../../../src/service/record/service-record.ts'
+import { RowHistory } from '../../../src/service/record/row-history.ts'
+import type { SinkError, SinkWrite } from '../../../src/service/record/writes.ts'
 
 type Row = Record<string, string | number | null>
 

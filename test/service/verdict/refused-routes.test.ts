@@ -1,9 +1,8 @@
 /** Tests when a trial has a verdict although its requests have failed. */
 import { expect, it } from 'vitest'
-import { LOAD_BALANCER } from '../../../src/service/hosting/requests/load-balancer.ts'
-import { SENT_REQUESTS } from '../../../src/service/hosting/requests/sent-requests.ts'
 import { type Delivery, type Model, outcomeOf, requestOf, upTo, worstReportOf } from './model-service.ts'
 import { wholeVerdict } from './whole-verdict.ts'
+import { newServiceState } from '../records.ts'
 
 it.each([503, 400])('a route whose requests all get %i is not tested, even if other input works', async status => {
   const model: Model = {
@@ -13,10 +12,10 @@ it.each([503, 400])('a route whose requests all get %i is not tested, even if ot
     hasRequests: n => n % 2 === 1,
     step: n => n === 1 && requestOf(n, status),
   }
-  const outside = new Map()
-  SENT_REQUESTS.of(outside).set(1, requestOf(1, status).request!)
-  LOAD_BALANCER.of(outside).ports.set('model', new Set([8080]))
-  const { reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', outside)
+  const runState = newServiceState()
+  runState.sentRequests.set(1, requestOf(1, status).request!)
+  runState.loadBalancer.ports.set('model', new Set([8080]))
+  const { reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', runState)
   expect(reasonCode).toBe('requests-failed')
 })
 

@@ -8,11 +8,12 @@ import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
-import type { Workload } from '../../../workloads/contract.ts'
+import type { ClientContext, DrainContext, Workload } from '../../../workloads/contract.ts'
 import { defineWorkload } from '../../../workloads/user/define-workload.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { served } from '../../../workloads/served.ts'
 import { LONG } from '../../long.ts'
+import { withAnyState } from '../../../workloads/kinds.ts'
 
 const statuses = ({ findings }: TrialResult, anomaly: string): readonly string[] => [
   ...new Set(findings.filter(one => one.anomaly === anomaly).map(({ status, known }) => known?.fix ?? status)),
@@ -121,8 +122,8 @@ describe('a duplicate by KAFKA-14359', () => {
     let runs = 0
     const workload: Workload = {
       ...plain,
-      *drain(context) {
-        return { ...(yield* plain.drain(context)), complete: ++runs === 1 }
+      *drain(context: DrainContext) {
+        return { ...(yield* withAnyState(plain).drain(context)), complete: ++runs === 1 }
       },
     }
     expect(statuses(await runAttributed(plan, workload, {}), 'duplicate')).toEqual(['bad'])
@@ -132,9 +133,9 @@ describe('a duplicate by KAFKA-14359', () => {
     const processes = new Set<unknown>()
     const workload: Workload = {
       ...plain,
-      *client(context) {
-        if (processes.add(context.outside).size > 1) yield* context.env.sleep(1).wait()
-        yield* plain.client(context)
+      *client(context: ClientContext) {
+        if (processes.add(context.runState).size > 1) yield* context.env.sleep(1).wait()
+        yield* withAnyState(plain).client(context)
       },
     }
     expect(statuses(await runAttributed(plan, workload, {}), 'duplicate')).toEqual(['bad'])

@@ -14,8 +14,9 @@ it.each([true, false])('with a backend that is deterministic: %s, only that one 
   const seen: boolean[] = []
   const workload: Workload = {
     ...ofScript(defineWorkload({ name: 'idle', records: [1, 2], clients: { async idle() {} } })),
-    async compare({ facts, outside }, runs) {
-      seen.push(facts.isOnlyRun === true, (await runs.again(new Map())).outside === outside)
+    async compare(trial, runs) {
+      seen.push(trial.facts.isOnlyRun === true, (await runs.again({})) === trial)
+      return {}
     },
   }
   const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, small: 'isolated-leader', chaosMs: 500 }, workload)

@@ -11,6 +11,7 @@ import { RecordTracker } from '../../../src/trial/process/traffic/record-tracker
 import { noRequestedTopics } from '../../../src/service/hosting/traffic/requested-topics.ts'
 import { withMaskedNames } from '../../../src/stored/migrations/point-names.ts'
 import { Masks } from '../../../src/service/hosting/secrets/masks.ts'
+import { newServiceState } from '../../service/records.ts'
 
 type Write = (name: string, more?: Partial<ServiceMessage>) => ServiceMessage | undefined
 
@@ -89,7 +90,7 @@ it.each([
   const wire = { protocol: 'postgres', host: 'a', peer: 'postgres' } as Wire
   const reader = new StatementMessages(
     wire,
-    new Map(),
+    newServiceState(),
     id => id === 1_000_001,
     () => {},
   )

@@ -8,6 +8,7 @@ import { resolveService } from '../../../src/service/definition/resolve-service.
 import { ExpectedWrites } from '../../../src/trial/process/traffic/expected-writes.ts'
 import { RecordTracker } from '../../../src/trial/process/traffic/record-tracker.ts'
 import { RecordWaits } from '../../../src/trial/process/experiments/record-waits.ts'
+import { newServiceState } from '../../service/records.ts'
 
 const SECOND = msToUs(1_000)
 
@@ -25,7 +26,7 @@ function afterKill({ relayAt = Infinity, pollsOwnWrites = false, commitsFirst = 
     conditions: {},
     lastQueryAt: 0,
     attribution: { pollsOwnWrites, pollingPrograms: [] },
-    trial: { outside: new Map() },
+    trial: { runState: newServiceState() },
     isQuietFor: (ms: number): boolean => cluster.now - tracker.lastProgressAt >= msToUs(ms),
     async until(isOver: () => boolean) {
       for (; !isOver(); cluster.now += SECOND) if (cluster.now >= relayAt * SECOND) write(2, 'Produce receipts')

@@ -1,11 +1,11 @@
 /** Connects the virtual globals of a client to its process, so that pauses, crashes and clock faults affect them. */
 import { Future } from '../../../src/base/task.ts'
 import { noteClockRead } from '../../injection/point-survey.ts'
-import type { ClientContext } from '../../contract.ts'
 import { noteUncaught } from '../operations/crashes.ts'
 import type { ScriptContext } from '../scripts/script-context.ts'
 import { noteRealResource } from './real-resources.ts'
 import { keepContextsAfterTrials, VirtualGlobals } from './virtual-globals.ts'
+import type { UserContext } from '../user-state.ts'
 
 export class ClientGlobals {
   private readonly globals: VirtualGlobals
@@ -14,13 +14,13 @@ export class ClientGlobals {
   private hasUsedFiles = false
   private hasUsedRealResources = false
 
-  constructor(context: ClientContext) {
-    const { env, edge, outside } = context
+  constructor(context: UserContext) {
+    const { env, edge, runState } = context
     this.globals = new VirtualGlobals({
       now: () => env.now(),
       wallClock: () => {
         // The globals read the clock while they are created, for `performance.timeOrigin`.
-        if (this.globals !== undefined) noteClockRead(outside)
+        if (this.globals !== undefined) noteClockRead(runState)
         return env.wallClock()
       },
       draw: index => env.draw('client-globals', env.incarnation, index),
@@ -48,7 +48,7 @@ export class ClientGlobals {
       },
       creates: type => {
         if (type.startsWith('FSREQ')) this.hasUsedFiles = true
-        if (noteRealResource(outside, 'a client', type)) this.hasUsedRealResources = true
+        if (noteRealResource(runState, 'a client', type)) this.hasUsedRealResources = true
         if (this.hasUsedRealResources) keepContextsAfterTrials()
       },
     })

@@ -2,11 +2,10 @@
  * Warns of the lines at which a client or a nemesis uses something of Node that has no virtual replacement. A client
  * that waits for a real socket cannot be tested at all, and ends the campaign.
  */
-import type { CheckResult, Note } from '../../../checkers/contract.ts'
-import type { ClientContext } from '../../contract.ts'
-import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
+import type { CheckResult } from '../../../checkers/contract.ts'
 import { thrownAt } from '../scripts/thrown-at.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
+import type { UserState } from '../user-state.ts'
 
 const NETWORK = 'the real network'
 const RANDOMNESS = 'real randomness'
@@ -22,21 +21,12 @@ const RESOURCES = new Map(
 /** The user's line may be below many frames of Node and of libraries. */
 const FRAMES = 50
 
-/** One warning for each place in the user's code. */
-const REAL_RESOURCES = new OutsideKey('real-resources', () => new Map<string, Note>())
-
-/** The first real socket of a client. A library may open it from a callback, with no line of the user on the stack. */
-const FIRST_SOCKET = optionalKey<{ readonly place: string | undefined }>('first-real-socket')
-
-/** A client has started a real timer, socket, process or thread, which may resume it at any time. */
-const CAN_BE_WOKEN = new OutsideKey('can-be-woken', () => false)
-
-export const mayAwaitRealResource = (outside: ReadonlyOutside): boolean =>
-  CAN_BE_WOKEN.in(outside) || FIRST_SOCKET.in(outside) !== undefined
+export const mayAwaitRealResource = (runState: UserState): boolean =>
+  runState.canBeWoken || runState.firstSocket !== undefined
 
 /** Call this if a client has waited for something outside the simulation. @throws TrialError('config') for a socket */
-export function rejectRealSocket(workload: string, outside: ReadonlyOutside): void {
-  const socket = FIRST_SOCKET.in(outside)
+export function rejectRealSocket(workload: string, runState: UserState): void {
+  const socket = runState.firstSocket
   if (socket === undefined) return
   throw new TrialError(
     'config',
@@ -48,7 +38,7 @@ export function rejectRealSocket(workload: string, outside: ReadonlyOutside): vo
 }
 
 /** @returns whether the resource gets a warning */
-export function noteRealResource(outside: ClientContext['outside'], who: string, type: string): boolean {
+export function noteRealResource(runState: UserState, who: string, type: string): boolean {
   const what = RESOURCES.get(type)
   if (what === undefined) return false
   const { stackTraceLimit } = Error
@@ -56,22 +46,19 @@ export function noteRealResource(outside: ClientContext['outside'], who: string,
   const call = new Error(type)
   Error.stackTraceLimit = stackTraceLimit
   const place = thrownAt(call)
-  if (what === NETWORK && who === 'a client' && FIRST_SOCKET.in(outside)?.place === undefined)
-    FIRST_SOCKET.set(outside, { place })
+  if (what === NETWORK && who === 'a client' && runState.firstSocket?.place === undefined)
+    runState.firstSocket = { place }
   // Test runners collect the output of the console with timers of their own.
   if (place === undefined || call.stack!.includes('node:internal/console/')) return false
-  if (what !== RANDOMNESS) CAN_BE_WOKEN.set(outside, true)
+  if (what !== RANDOMNESS) runState.canBeWoken = true
   const text = `${who} uses ${what} at ${place}. No fault affects it, and a replay may differ`
-  REAL_RESOURCES.of(outside).set(place, { kind: 'unsimulated', sink: place, amount: 1, text })
+  runState.realResources.set(place, { kind: 'unsimulated', sink: place, amount: 1, text })
   return true
 }
 
 /** The warnings belong to no checker, so the first result carries them. */
-export function withResourceWarnings(
-  results: readonly CheckResult[],
-  outside: ClientContext['outside'],
-): CheckResult[] {
-  const warnings = [...REAL_RESOURCES.in(outside).values()]
+export function withResourceWarnings(results: readonly CheckResult[], runState: UserState): CheckResult[] {
+  const warnings = [...runState.realResources.values()]
   return results.map((result, index) =>
     index > 0 || warnings.length === 0 ? result : { ...result, notes: [...(result.notes ?? []), ...warnings] },
   )

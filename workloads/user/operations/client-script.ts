@@ -1,13 +1,13 @@
 /** The script of a workload's client that performs generated operations. */
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
-import type { ClientContext } from '../../contract.ts'
 import type { Script } from '../scripts/run-script.ts'
 import { callsOf, recordOperation, type ScriptContext } from '../scripts/script-context.ts'
 import type { GeneratedClients, GeneratorDefinition } from './definition.ts'
 import { Performer } from './perform.ts'
+import type { UserContext } from '../user-state.ts'
 
-export function clientScript(definition: GeneratorDefinition, clients: GeneratedClients, own: ClientContext): Script {
+export function clientScript(definition: GeneratorDefinition, clients: GeneratedClients, own: UserContext): Script {
   const performer = new Performer(clients, own)
   const run = async (context: ScriptContext): Promise<void> => {
     const invoke = await definition.client(context)

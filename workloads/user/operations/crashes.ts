@@ -8,82 +8,65 @@ import { groupBy } from '../../../src/base/group-by.ts'
 import { isError } from '../../../src/base/runtime/built-ins.ts'
 import { shortened } from '../../../src/base/text/shortened.ts'
 import { shownValue } from '../../../src/base/text/shown-value.ts'
-import type { Micros } from '../../../src/base/time.ts'
-import type { ClientContext, ControlRuns, FinishedRun, UserCode } from '../../contract.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'
 import { callingLine, callingStack } from '../scripts/user-place.ts'
-import { IS_WITHOUT_FAULTS } from './errors-without-faults.ts'
-import { OPERATION_PROGRESS } from './progress.ts'
+import type { ClientCrash, UserRecord } from '../user-record.ts'
+import type { SuiteReferences } from '../suite-references.ts'
+import type { UserContext } from '../user-state.ts'
 
 const LONGEST_ERROR = 200
 
 /** Why a process ends: in words, such as `process.exit(1)`, or by an error that it has not caught. */
 export type CrashCause = string | { readonly uncaught: unknown }
 
-interface Crash {
-  readonly host: string
-  readonly time: Micros
-  /** Such as `process.exit(1)` or `an uncaught Error: closed`. */
-  readonly text: string
-  /** The text without the message of an error, which often contains ids. */
-  readonly kind: string
-  readonly stack: string
-  readonly isUncaught: boolean
-  readonly isWithoutFaults: boolean
-}
-
-const CRASHES = new OutsideKey('suite-crashes', (): Crash[] => [])
-/** Those of the same plan without faults. */
-const CONTROL_CRASHES = new OutsideKey('suite-crashes-without-faults', (): readonly Crash[] => [])
-
 /**
  * Call this from the stack that ends the process. It does nothing in a trial without generated operations.
  * @param isCleanExit the exit code is 0, with which a program that performs no operations may simply be done
  */
 export function noteCrash(
-  { env, outside, spec: { host } }: ClientContext,
+  { env, runState, spec: { host } }: UserContext,
   cause: CrashCause,
   isCleanExit = false,
 ): void {
-  const { clients } = OPERATION_PROGRESS.in(outside)
+  const { clients } = runState.progress
   const isDone = isCleanExit && typeof cause === 'string' && !clients.some(one => one.host === host)
   if (clients.length === 0 || isDone) return
   const how = typeof cause === 'string' ? { text: cause, kind: cause, stack: callingStack() } : ofError(cause.uncaught)
-  const isWithoutFaults = IS_WITHOUT_FAULTS.in(outside)()
-  CRASHES.of(outside).push({ host, time: env.now(), ...how, isUncaught: typeof cause !== 'string', isWithoutFaults })
+  const isWithoutFaults = runState.isWithoutFaults()
+  runState.clientCrashes.push({ host, time: env.now(), ...how, isUncaught: typeof cause !== 'string', isWithoutFaults })
 }
 
 /** For the clients of a `defineWorkload`, whose other errors always fail the trial (src/trial/own-errors.ts). */
-export function noteUncaught(context: ClientContext, error: unknown): void {
+export function noteUncaught(context: UserContext, error: unknown): void {
   if (isError(error) && error.name === 'KafkaError') noteCrash(context, { uncaught: error })
 }
 
-function ofError(error: unknown): Pick<Crash, 'text' | 'kind' | 'stack'> {
+function ofError(error: unknown): Pick<ClientCrash, 'text' | 'kind' | 'stack'> {
   const { name, message, stack = '' } = isError(error) ? error : { name: 'value', message: shownValue(error) }
   const text = `an uncaught ${name}: ${shortened(String(message).split('\n')[0]!, LONGEST_ERROR)}`
   return { text, kind: name, stack: String(stack) }
 }
 
-const isFailure = ({ isUncaught, isWithoutFaults }: Crash): boolean => isUncaught && isWithoutFaults
+const isFailure = ({ isUncaught, isWithoutFaults }: ClientCrash): boolean => isUncaught && isWithoutFaults
 
-/** An uncaught error after the first fault may not need any. */
-export async function compareCrashes({ outside }: FinishedRun, runs: ControlRuns): Promise<void> {
-  const uncaught = CRASHES.in(outside).filter(({ isUncaught }) => isUncaught)
-  if (uncaught.length > 0 && !uncaught.some(isFailure))
-    CONTROL_CRASHES.set(outside, CRASHES.in((await runs.withoutFaults()).outside))
+/** An uncaught error after the first fault may not need any, which the same plan without faults shows. */
+export function mayCrashWithoutFaults({ crashes }: UserRecord): boolean {
+  const uncaught = crashes.filter(({ isUncaught }) => isUncaught)
+  return uncaught.length > 0 && !uncaught.some(isFailure)
 }
 
 /** @param limit how many uncaught errors without faults the definition accepts */
-export function checkCrashes(outside: ReadonlyOutside, { folder, hosts }: UserCode, limit = 0) {
-  const lineOf = ({ stack }: Crash): string | null => callingLine(folder, stack)
-  const alike = (crashes: readonly Crash[]) => [...groupBy(crashes, one => `${one.kind} ${lineOf(one) ?? ''}`)]
-  const described = (crash: Crash): string => {
+export function checkCrashes(trial: UserRecord, { withoutFaults }: SuiteReferences, folder: string, limit = 0) {
+  const { hosts, crashes } = trial
+  const lineOf = ({ stack }: ClientCrash): string | null => callingLine(folder, stack)
+  const alike = (some: readonly ClientCrash[]) => [...groupBy(some, one => `${one.kind} ${lineOf(one) ?? ''}`)]
+  const described = (crash: ClientCrash): string => {
     const name = hosts[crash.host]?.label ?? crash.host
     const line = lineOf(crash)
     return `${name} ended with ${crash.text}${line === null ? '' : ` (${line})`}`
   }
-  const failures = [...CRASHES.in(outside), ...CONTROL_CRASHES.in(outside)].filter(isFailure)
+  const ofReference = mayCrashWithoutFaults(trial) ? (withoutFaults?.crashes ?? []) : []
+  const failures = [...crashes, ...ofReference].filter(isFailure)
   const failed = new Map(failures.length > limit ? alike(failures) : [])
   const findings = [...failed.values()].map(([crash]): ExplainedFinding => {
     const { host: node, time } = crash!
@@ -100,7 +83,7 @@ export function checkCrashes(outside: ReadonlyOutside, { folder, hosts }: UserCo
       } satisfies EvidenceByAnomaly['client-error'],
     }
   })
-  const notes = alike(CRASHES.in(outside))
+  const notes = alike(crashes)
     .filter(([sink]) => !failed.has(sink))
     .map(([sink, same]): Note => ({ kind: 'exit', sink, amount: same.length, text: described(same[0]!) }))
   return { findings, notes }

@@ -2,17 +2,17 @@
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
 import { duration } from '../../../src/base/text/words.ts'
 import type { Operation } from '../../../src/history/operation.ts'
-import type { ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'
 import { hasCheck, type HistoryChecker, type NamedChecker } from '../scripts/history-checkers.ts'
-import { type OperationAttempt, type ClientProgress, OPERATION_PROGRESS, type OperationProgress } from './progress.ts'
+import type { OperationAttempt } from './progress.ts'
+import type { ClientRecord, ProgressRecord } from '../user-record.ts'
 
 /** The final operation that a client has given up, or in which the trial has given up on the client. */
-const unsuccessful = ({ failedFinal, finalAttempt }: ClientProgress): OperationAttempt | undefined =>
+const unsuccessful = ({ failedFinal, finalAttempt }: ClientRecord): OperationAttempt | undefined =>
   failedFinal ?? finalAttempt
 
 /** A run without faults is no excuse here: what cannot be read in the end is not known to be there. */
-export function checkFinalOperations(progress: OperationProgress): ExplainedFinding[] {
+export function checkFinalOperations(progress: ProgressRecord): ExplainedFinding[] {
   const { clients, hadHealthyCluster, healthyUs, allowedUs } = progress
   const client = clients.find(unsuccessful)
   if (client === undefined || !hadHealthyCluster || healthyUs < allowedUs) return []
@@ -42,9 +42,8 @@ export function checkFinalOperations(progress: OperationProgress): ExplainedFind
 /** Adapts the built-in checkers that would take whatever was read last for the final state. */
 export function withFinalOperations(
   checker: NamedChecker | HistoryChecker,
-  outside: ReadonlyOutside,
+  { clients, finalFunctions }: ProgressRecord,
 ): (NamedChecker | HistoryChecker)[] {
-  const { clients, finalFunctions } = OPERATION_PROGRESS.in(outside)
   if (hasCheck(checker) || finalFunctions.length === 0) return [checker]
   const finished = clients.filter(one => one.phase === 'done' && unsuccessful(one) === undefined)
   if (checker.name === 'total-queue' && finished.length < clients.length) return [{ ...checker, drained: false }]

@@ -5,7 +5,6 @@
 import { Future } from '../../../src/base/task.ts'
 import { type Micros, msToUs } from '../../../src/base/time.ts'
 import type { History } from '../../../src/history/operation.ts'
-import { OutsideKey } from '../../outside.ts'
 
 /** Healing restarts a crashed process well within this time. */
 const RESTART_US = msToUs(10_000)
@@ -88,8 +87,6 @@ export class OperationProgress {
   isRecoveryRequired = false
   /** Why recovery is not required in spite of faults. */
   obstacle: string | undefined = undefined
-  /** The clients of the same plan without faults. It runs only if some client or function has not recovered. */
-  withoutFaults: readonly ClientProgress[] | undefined = undefined
 
   get isDone(): boolean {
     return !this.clients.some(({ isWorking }) => isWorking)
@@ -123,8 +120,3 @@ export class OperationProgress {
     }
   }
 }
-
-export const OPERATION_PROGRESS = new OutsideKey('operation-progress', () => new OperationProgress())
-
-/** True in a trial that has had a fault, and in the run without faults with which it is compared. */
-export const TESTS_RECOVERY = new OutsideKey('tests-recovery', () => false)

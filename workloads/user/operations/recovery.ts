@@ -3,33 +3,30 @@ import type { Note } from '../../../checkers/contract.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
 import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 import { count, duration, listed } from '../../../src/base/text/words.ts'
-import type { ControlRuns, FinishedRun } from '../../contract.ts'
-import type { ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'
-import { addErrorsOf, errorNotes } from './errors-without-faults.ts'
 import { checkFinalOperations } from './final-operations.ts'
-import { type ClientProgress, OPERATION_PROGRESS, type OperationProgress, TESTS_RECOVERY } from './progress.ts'
+import type { ClientRecord, ProgressRecord, UserRecord } from '../user-record.ts'
+import type { SuiteReferences } from '../suite-references.ts'
 
 /** Faults may well hit all operations of a function that has fewer. */
 const MIN_ERRORS = 5
 
-const hasProblem = ({ phase, isUnrecovered }: ClientProgress): boolean => phase !== 'done' || isUnrecovered
+const hasProblem = ({ phase, isUnrecovered }: ClientRecord): boolean => phase !== 'done' || isUnrecovered
 
 /** A client that also fails without faults may be refusing its input, as an empty queue refuses a dequeue. */
-export async function compareRecovery({ outside, isDrained }: FinishedRun, runs: ControlRuns): Promise<void> {
-  const progress = OPERATION_PROGRESS.in(outside)
-  const isSuspect = progress.clients.some(one => hasProblem(one) || one.failing.size > 0)
-  if (!isDrained || !progress.isRecoveryRequired || !isSuspect) return
-  const control = await runs.withoutFaults(TESTS_RECOVERY.given(true))
-  progress.withoutFaults = OPERATION_PROGRESS.in(control.outside).clients
-  addErrorsOf(control.outside, outside)
+export const mayFailWithoutFaults = ({ progress, isDrained }: UserRecord): boolean =>
+  isDrained && progress.isRecoveryRequired && progress.clients.some(one => hasProblem(one) || one.failing.size > 0)
+
+interface ComparedProgress extends ProgressRecord {
+  /** The clients of the same plan without faults, if that has run. */
+  readonly withoutFaults: readonly ClientRecord[] | undefined
 }
 
-const recoversWithoutFaults = ({ withoutFaults }: OperationProgress): boolean =>
+const recoversWithoutFaults = ({ withoutFaults }: ComparedProgress): boolean =>
   withoutFaults?.some(hasProblem) === false
 
 /** One client among several may stay out for good, as a fenced writer does, unless it fails a final operation. */
-function excusedClient({ clients, isRecoveryRequired }: OperationProgress): ClientProgress | undefined {
+function excusedClient({ clients, isRecoveryRequired }: ComparedProgress): ClientRecord | undefined {
   const [client, ...others] = clients.filter(hasProblem)
   const isSingle = clients.length > 1 && others.length === 0 && client?.phase === 'done' && !client.failedFinal
   return isSingle && isRecoveryRequired ? client : undefined
@@ -41,12 +38,13 @@ interface RecoveryVerdict {
   readonly incomplete: UnknownReason | undefined
 }
 
-export function recoveryVerdict(outside: ReadonlyOutside): RecoveryVerdict {
-  const progress = OPERATION_PROGRESS.in(outside)
+export function recoveryVerdict(trial: UserRecord, { recovering }: SuiteReferences): RecoveryVerdict {
+  const progress = { ...trial.progress, withoutFaults: recovering?.progress.clients }
   const { clients } = progress
   const stuck = clients.find(({ phase }) => phase === 'stuck')
   const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
-  const errors = errorNotes(outside)
+  // The trial may have met an error only after its first fault.
+  const errors = [...new Map([...(recovering?.errorsWithoutFaults ?? []), ...trial.errorsWithoutFaults]).values()]
   const incomplete = whyIncomplete(progress)
   const findings = checkFinalOperations(progress)
   if (findings.length > 0) return { findings, notes: errors, incomplete }
@@ -55,12 +53,12 @@ export function recoveryVerdict(outside: ReadonlyOutside): RecoveryVerdict {
   return { findings, notes: [...warningsOf(progress, unrecovered), ...errors], incomplete }
 }
 
-const lastError = ({ phase, indefinite }: ClientProgress): string =>
+const lastError = ({ phase, indefinite }: ClientRecord): string =>
   (phase === 'down' ? undefined : indefinite.at(-1)?.error) ?? 'the process has ended'
 
-function warningsOf(progress: OperationProgress, unrecovered: readonly ClientProgress[]): Note[] {
+function warningsOf(progress: ComparedProgress, unrecovered: readonly ClientRecord[]): Note[] {
   const { clients, withoutFaults, obstacle, healthyUs } = progress
-  const warning = (sink: string, who: readonly ClientProgress[], what: string, error: string): Note => {
+  const warning = (sink: string, who: readonly ClientRecord[], what: string, error: string): Note => {
     const text = `${listed(who.map(({ name }) => name))} got only errors ${what}. The last one: ${error}`
     return { kind: 'recovery', sink, amount: who.length, text }
   }
@@ -82,7 +80,7 @@ function warningsOf(progress: OperationProgress, unrecovered: readonly ClientPro
     )
 }
 
-function noProgress(progress: OperationProgress, stuck: ClientProgress | undefined): ExplainedFinding {
+function noProgress(progress: ComparedProgress, stuck: ClientRecord | undefined): ExplainedFinding {
   const client = stuck ?? progress.clients[0]!
   const { name, host, indefinite, pending } = client
   const waitedUs = progress.healthyUs - (stuck?.pending?.since ?? 0)
@@ -111,7 +109,7 @@ function noProgress(progress: OperationProgress, stuck: ClientProgress | undefin
 }
 
 /** A history without its final operations, or without any outcome of one function, may hide a violation. */
-function whyIncomplete(progress: OperationProgress): UnknownReason | undefined {
+function whyIncomplete(progress: ComparedProgress): UnknownReason | undefined {
   const clients = progress.clients.filter(one => !recoversWithoutFaults(progress) || one !== excusedClient(progress))
   const down = clients.find(({ phase }) => phase === 'down')
   const unrecovered = clients.filter(one => one.isUnrecovered && recoversWithoutFaults(progress))
@@ -136,7 +134,7 @@ function whyIncomplete(progress: OperationProgress): UnknownReason | undefined {
 }
 
 /** This is no failure, because the function may be refusing its input with another error than `OperationFailed`. */
-function whyStalled({ hasFurtherRounds, obstacle, unanswered, recoveryUs = 0 }: OperationProgress): string | undefined {
+function whyStalled({ hasFurtherRounds, obstacle, unanswered, recoveryUs = 0 }: ComparedProgress): string | undefined {
   const [[f, error] = []] = unanswered
   // Without a further round, only some of the clients have tried the function.
   if (f === undefined || !hasFurtherRounds || obstacle !== undefined) return undefined

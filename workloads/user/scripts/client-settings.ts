@@ -3,9 +3,6 @@
  * its time for recovery covers only the usual timeouts: longer ones are added here, while the trial runs.
  */
 import { formatTime, type Micros, type Millis, msToUs } from '../../../src/base/time.ts'
-import { OutsideKey } from '../../outside.ts'
-
-export const CLIENT_SETTINGS = new OutsideKey('client-settings', () => new ClientSettings())
 
 /** How often each timeout may have to expire, one after another, until a client makes progress again. */
 const EXPIRIES = {

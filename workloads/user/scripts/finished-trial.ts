@@ -8,7 +8,6 @@ import { TrialError } from '../../../src/base/trial-error.ts'
 import type { ConsumerRecord } from '../../../src/kafka/client/completed-fetch.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import type { UserHistory as History } from './user-history.ts'
-import { ExternalDatabase } from '../../clients/databases/external-database.ts'
 import type { SqlDatabase, SqlRow, SqlValue } from '../../clients/databases/sql-database.ts'
 import { type PayloadOf, valueOf } from '../../clients/records.ts'
 import { breachAt, type FindingOrigin, causeOf, permittedBreaches } from './cause-of-finding.ts'
@@ -16,7 +15,6 @@ import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import type { SentRequest } from './sent-request.ts'
 import { type ServiceCall } from './service-calls.ts'
 import { logName } from '../../clients/topic-incarnations.ts'
-import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import { coded, withVerdict } from '../../../checkers/verdict.ts'
 
 /** A record as read by the final drain, which reads all records back after the faults. */
@@ -112,14 +110,9 @@ export type UserCheckOutcome = void | boolean | Iterable<UserFinding> | AsyncIte
 
 export type UserCheck = (trial: JudgedTrial) => UserCheckOutcome | Promise<UserCheckOutcome>
 
-export const DRAINED_LOG = new OutsideKey('drained-log', () => new DrainedLog([]))
-export const DATABASE = new OutsideKey('database', () => new ExternalDatabase())
-export const SQL_DATABASE = optionalKey<SqlDatabase>('sql-database')
-
 /** @throws TrialError('config') when the workload has no `schema` */
-export function sqlDatabaseIn(outside: ReadonlyOutside): SqlDatabase {
-  const database = SQL_DATABASE.in(outside)
-  if (database !== undefined) return database
+export function sqlDatabaseIn({ sqlDatabase }: { readonly sqlDatabase: SqlDatabase | undefined }): SqlDatabase {
+  if (sqlDatabase !== undefined) return sqlDatabase
   throw new TrialError(
     'config',
     'the workload has no SQL database',
@@ -135,10 +128,6 @@ export class DrainedLog {
 
   constructor(topics: readonly string[]) {
     this.topics = topics
-  }
-
-  get hasRecords(): boolean {
-    return this.partitions.size > 0
   }
 
   /** `recreated`: topics that the plan deletes and creates again. Each of their incarnations has a log of its own. */
@@ -199,10 +188,9 @@ export interface CheckFindingsOptions {
 export function checkFindings(
   options: CheckFindingsOptions,
   context: CheckContext,
-  outside: ReadonlyOutside,
+  log: FinishedTrial['log'],
 ): CheckResult {
   const { name, findings, requires, allowed, written, breachesOf, attribute } = options
-  const log = DRAINED_LOG.in(outside).records
   const breaches = permittedBreaches(requires, context, log)
   const checked = findings.map((found): CheckedFinding => {
     const finding = findingOf(name, found)

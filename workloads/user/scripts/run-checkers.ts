@@ -12,9 +12,8 @@ import { contextOf } from '../../../checkers/recorded/recorded-check.ts'
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { History, Operation } from '../../../src/history/operation.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import { checkPipeline } from './check-pipeline.ts'
-import { DRAINED_LOG, type ExplainedFinding, type UserFinding } from './finished-trial.ts'
+import type { ExplainedFinding, UserFinding } from './finished-trial.ts'
 import {
   checkNamed,
   hasCheck,
@@ -30,7 +29,6 @@ import { findingsOfCall, type withinCheckTime } from './run-check.ts'
 import { coded, firstReason, reasonIn, reworded, type UnknownReason } from '../../../checkers/verdict.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 import { withFinalOperations } from '../operations/final-operations.ts'
-import { USER_HOSTS, userHistory } from './user-history.ts'
 import { statsOf } from '../../../src/history/operation-stats.ts'
 import type { UserCode } from '../../contract.ts'
 import { INSTANT_FAULT } from '../../../checkers/linearizability/model-events.ts'
@@ -38,12 +36,8 @@ import { CLIENT_ENDED } from '../../../src/history/history-recorder.ts'
 import { type ResultMistake, wrongResultsFor } from './result-mistakes.ts'
 import { CALLS_OTHER_THREAD, REMOTE_CHECKERS } from '../remote.ts'
 import { lostContentIn } from '../input/stored-data.ts'
-
-/** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
-export const RECORDED_INVOCATIONS = new OutsideKey('recorded-invocations', () => new Set<number>())
-
-/** For each function that `context.record` has invoked, whether one of its operations has completed with `ok`. */
-export const RECORDED_FUNCTIONS = new OutsideKey('recorded-functions', () => new Map<string, boolean>())
+import type { UserRecord } from '../user-record.ts'
+import { withClients } from './user-history.ts'
 
 export interface CheckersVerdict {
   readonly findings: readonly ExplainedFinding[]
@@ -55,13 +49,13 @@ export interface CheckersVerdict {
 }
 
 /** The history without the operations of `context.record`, which may have the names of Kafka's, such as `txn`. */
-export function withoutRecorded(history: Iterable<Operation>, outside: ReadonlyOutside): History {
-  const recorded = RECORDED_INVOCATIONS.in(outside)
-  return [...history].filter(concernOf({ concerns: ({ index }) => !recorded.has(index) }))
-}
+export const withoutRecorded = ({
+  history,
+  recordedInvocations,
+}: Pick<UserRecord, 'history' | 'recordedInvocations'>): History =>
+  history.filter(concernOf({ concerns: ({ index }) => !recordedInvocations.has(index) }))
 
-export function recordedStats(history: History, outside: ReadonlyOutside): Pick<CheckResult, 'stats'> {
-  const recorded = RECORDED_INVOCATIONS.in(outside)
+export function recordedStats({ history, recordedInvocations: recorded }: UserRecord): Pick<CheckResult, 'stats'> {
   const own = history.filter(concernOf({ concerns: ({ index }) => recorded.has(index) }))
   return recorded.size === 0 ? {} : { stats: statsOf(own.filter(({ process }) => process !== 'nemesis')) }
 }
@@ -70,20 +64,19 @@ export function recordedStats(history: History, outside: ReadonlyOutside): Pick<
 export async function runCheckers(
   workload: string,
   checkers: readonly WorkloadChecker[],
-  history: History,
-  outside: ReadonlyOutside,
+  trial: UserRecord,
 ): Promise<CheckersVerdict> {
-  const hosts = USER_HOSTS.in(outside)
+  const { history, hosts, topics, log, progress } = trial
   let mistake: ResultMistake | undefined
   const verdicts: CheckersVerdict[] = checkers
     .filter(isPipelineChecker)
-    .map(checker => checkPipeline(checker, DRAINED_LOG.in(outside)))
+    .map(checker => checkPipeline(checker, { topics, records: log }))
   const isRemote = operationCheckers(checkers).some(one => CALLS_OTHER_THREAD.has(one))
-  for (const checker of operationCheckers(checkers).flatMap(one => withFinalOperations(one, outside))) {
+  for (const checker of operationCheckers(checkers).flatMap(one => withFinalOperations(one, progress))) {
     const subject = `the checker '${checker.name}' of workload '${workload}'`
     let operations: History = []
     const check = (): unknown => {
-      operations = operationsFor(checker, history, outside)
+      operations = operationsFor(checker, trial)
       if (operations.length === 0) return undefined
       if (!hasCheck(checker) || checker.name === LINEARIZABLE) refuseLostValues(operations, subject)
       const [wrong] = wrongResultsFor(checker, operations)
@@ -129,10 +122,10 @@ async function outcomeOfCall(
 export const outcomeOfChecker = (checker: HistoryChecker, operations: History, subject: string) =>
   outcomeOfCall(subject, () => runChecker(checker, operations, subject))
 
-export function operationsFor(checker: NamedChecker | HistoryChecker, history: History, outside: ReadonlyOutside) {
-  const recorded = RECORDED_INVOCATIONS.in(outside)
+export function operationsFor(checker: NamedChecker | HistoryChecker, run: UserRecord) {
+  const recorded = run.recordedInvocations
   const concerns = (one: Operation): boolean => recorded.has(one.index) && (!checker.concerns || checker.concerns(one))
-  return userHistory(history, outside)
+  return withClients(run.history, run.hosts)
     .filter(concernOf({ concerns }))
     .filter(({ process }) => process !== 'nemesis')
 }

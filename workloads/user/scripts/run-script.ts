@@ -10,16 +10,15 @@ import { Future, type Task } from '../../../src/base/task.ts'
 import { type Micros, msToUs } from '../../../src/base/time.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
-import type { ClientContext, Edge } from '../../contract.ts'
+import type { Edge } from '../../contract.ts'
 import { ClientPoints } from '../../injection/client-points.ts'
 import { ClientGlobals } from '../globals/client-globals.ts'
 import type { ConsumerWatch } from './async-consumer.ts'
-import { CLIENT_SETTINGS, type ClientSettings } from './client-settings.ts'
-import { RECORDED_FUNCTIONS } from './run-checkers.ts'
-import { type ReaderActivity, SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
+import type { ClientSettings } from './client-settings.ts'
+import type { ReaderActivity, ScriptActivity } from './script-activity.ts'
 import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
 import { noteUncaught } from '../operations/crashes.ts'
-import { OPERATION_PROGRESS } from '../operations/progress.ts'
+import type { UserContext } from '../user-state.ts'
 
 /** Longer than scripts wait for more records before they finish by themselves. */
 const QUIET_MS = 5_000
@@ -45,7 +44,7 @@ export interface ScriptSurroundings {
 export function* runScript(
   name: string,
   script: Script,
-  context: ClientContext,
+  context: UserContext,
   surroundings: ScriptSurroundings,
 ): Task<void> {
   const { env, stop, settleUs } = context
@@ -148,7 +147,7 @@ class Supervisor implements ScriptSupervisor {
   readonly points: ClientPoints | undefined
   /** Completes when the script has polled for `QUIET_MS` after the stop signal, without reading or sending a record. */
   readonly rested = new Future<void>()
-  private readonly context: ClientContext
+  private readonly context: UserContext
   private readonly processNumber: number
   private readonly surroundings: ScriptSurroundings
   private stoppedAt: Micros | undefined = undefined
@@ -156,13 +155,13 @@ class Supervisor implements ScriptSupervisor {
   /** Since when polls after the stop signal have returned no records, and the script has sent none. */
   private quietSince: Micros | undefined = undefined
 
-  constructor(context: ClientContext, surroundings: ScriptSurroundings, globals: ClientGlobals) {
-    const { env, spec, stop, outside } = context
+  constructor(context: UserContext, surroundings: ScriptSurroundings, globals: ClientGlobals) {
+    const { env, spec, stop, runState } = context
     this.context = context
     this.surroundings = surroundings
     this.edge = new WatchedEdge(context.edge, globals)
-    this.activity = SCRIPT_ACTIVITY.of(outside)
-    this.settings = CLIENT_SETTINGS.of(outside)
+    this.activity = runState.scriptActivity
+    this.settings = runState.clientSettings
     this.points = ClientPoints.of(context)
     this.processNumber = this.activity.starts(spec.host)
     stop.onSettled(() => void (this.stoppedAt = env.now()))
@@ -248,10 +247,10 @@ class Supervisor implements ScriptSupervisor {
 
   /** Faults may have kept all operations of one kind from succeeding. A checker could then not fail the trial. */
   private get lacksOperations(): boolean {
-    const generated = OPERATION_PROGRESS.in(this.context.outside)
+    const generated = this.context.runState.progress
     if (generated.clients.length > 0) return !generated.isDone
     if (!this.surroundings.checksOperations) return false
-    const succeeded = [...RECORDED_FUNCTIONS.in(this.context.outside).values()]
+    const succeeded = [...this.context.runState.recordedFunctions.values()]
     return succeeded.length === 0 || succeeded.includes(false)
   }
 

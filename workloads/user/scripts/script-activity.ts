@@ -13,11 +13,7 @@ import type { ConsumerConfig } from '../../../src/config/client.ts'
 import type { Micros } from '../../../src/base/time.ts'
 import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
 import type { LogEnd } from '../../contract.ts'
-import { OutsideKey } from '../../outside.ts'
 import { isRegExp } from '../../../src/base/runtime/built-ins.ts'
-
-/** The activity that all scripts of a trial share. */
-export const SCRIPT_ACTIVITY = new OutsideKey('script-activity', () => new ScriptActivity())
 
 /** The part of a consumer that reports its positions. */
 export interface Positions {
@@ -273,11 +269,16 @@ export class ScriptActivity {
     return false
   }
 
+  get hasActed(): boolean {
+    return this.active.size > 0
+  }
+
   /**
-   * Returns why a trial without failures proves nothing, or undefined. `known`: topics that exist; `hasRecords`: the
-   * topics had records to read; `isOfLog`: the check covered only the log.
+   * Returns why a trial without failures proves nothing, or undefined.
+   * @param known the topics that exist
+   * @param hasRecords the topics had records to read
    */
-  emptiness(known: readonly string[], hasRecords: boolean, isOfLog: boolean): string | undefined {
+  whyNothingRead(known: readonly string[], hasRecords: boolean): string | undefined {
     const idle = [...this.readers.values()].filter(({ hasPolled, records }) => hasPolled && records === 0)
     for (const readers of idle) {
       const named = new Set([...readers.topics, ...[...readers.positions.values()].map(({ topic }) => topic)])
@@ -292,7 +293,7 @@ export class ScriptActivity {
     }
     const hasUsed = this.written.size > 0 || [...this.readers.values()].some(({ records }) => records > 0)
     if (hasRecords && !hasUsed && idle.some(({ mayFindNothing }) => !mayFindNothing)) return 'no record was ever read'
-    return this.active.size === 0 && !isOfLog ? 'no client did anything' : undefined
+    return undefined
   }
 }
 

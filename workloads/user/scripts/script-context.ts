@@ -22,18 +22,18 @@ import { AsyncConsumer, type ConsumerWatch } from './async-consumer.ts'
 import { AsyncProducer } from './async-producer.ts'
 import { AsyncShareConsumer } from './async-share-consumer.ts'
 import { checkGroup, checkTime } from './check-arguments.ts'
-import type { ClientContext, OpenOperation } from '../../contract.ts'
+import type { OpenOperation } from '../../contract.ts'
 import type { ClientPoints } from '../../injection/client-points.ts'
 import type { DatabaseTransaction } from '../../clients/databases/external-database.ts'
 import type { SqlTransaction } from '../../clients/databases/sql-database.ts'
-import { CLIENT_SETTINGS, type ClientSettings, type TimeoutName } from './client-settings.ts'
-import { DATABASE, sqlDatabaseIn } from './finished-trial.ts'
+import type { ClientSettings, TimeoutName } from './client-settings.ts'
+import { sqlDatabaseIn } from './finished-trial.ts'
 import { noteError } from '../operations/errors-without-faults.ts'
-import { RECORDED_FUNCTIONS, RECORDED_INVOCATIONS } from './run-checkers.ts'
-import { SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
+import type { ScriptActivity } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
 import { UserCalls } from './user-calls.ts'
 import { noteClockRead } from '../../injection/point-survey.ts'
+import type { UserContext } from '../user-state.ts'
 
 /**
  * The argument of a user's script. Each process calls the script once: a crash ends the call, a restart calls it
@@ -85,7 +85,7 @@ export interface ScriptSupervisor {
   /** Undefined in a run that does not use injection points. */
   readonly points: ClientPoints | undefined
   /** Creates the promises of the script's clients. */
-  readonly edge: ClientContext['edge'] & { sleep(future: Future<void>, env: Env): Promise<void> }
+  readonly edge: UserContext['edge'] & { sleep(future: Future<void>, env: Env): Promise<void> }
   /** Called when the script creates a client, or begins a transaction of the database. */
   acts(): void
   /** Called when the script sends a record to this topic. */
@@ -102,11 +102,11 @@ export const callsOf = (context: ScriptContext): UserCalls => CALLS.get(context)
 /** @param folder the lines of the script's calls are named by paths that begin there */
 export function scriptContext(
   name: string,
-  context: ClientContext,
+  context: UserContext,
   supervisor: ScriptSupervisor,
   folder: string,
 ): ScriptContext {
-  const { env, spec, topics, outside } = context
+  const { env, spec, topics, runState } = context
   const changes = new TopicChanges(context)
   const timeouts = spec.config
   const clientId = spec.host
@@ -115,7 +115,7 @@ export function scriptContext(
   const usual: Timeouts = { ...timeouts, ...membership, ...delivery }
   const own = <C extends object>(client: string, given: C | undefined): C => {
     const config = usable(supervisor, client, given)
-    noteTimeouts(CLIENT_SETTINGS.of(outside), config, usual)
+    noteTimeouts(runState.clientSettings, config, usual)
     return config
   }
   const script: ScriptContext = {
@@ -145,13 +145,13 @@ export function scriptContext(
     producer(given) {
       const defaults = { ...DEFAULT_PRODUCER_CONFIG, clientId, ...timeouts, ...delivery }
       const config = producerConfigOf(defaults, own('producer', given))
-      if (config.transactionalId !== null) SCRIPT_ACTIVITY.in(outside).transactionalIds.add(config.transactionalId)
-      return new AsyncProducer(calls, config, topic => supervisor.writes(topic), SCRIPT_ACTIVITY.of(outside))
+      if (config.transactionalId !== null) runState.scriptActivity.transactionalIds.add(config.transactionalId)
+      return new AsyncProducer(calls, config, topic => supervisor.writes(topic), runState.scriptActivity)
     },
     admin(given) {
       const config = { ...DEFAULT_ADMIN_CONFIG, clientId, ...timeouts, ...own('admin', given) }
       // A call about a deleted topic is retried for all of this time, which the plan does not cover.
-      CLIENT_SETTINGS.of(outside).setsTimeout('default.api.timeout.ms', config.defaultApiTimeoutMs, 0)
+      runState.clientSettings.setsTimeout('default.api.timeout.ms', config.defaultApiTimeoutMs, 0)
       return new AsyncAdmin(calls, config, changes)
     },
     ...databasesOf(context, supervisor, calls),
@@ -160,7 +160,7 @@ export function scriptContext(
       return supervisor.edge.sleep(env.sleep(msToUs(ms)), env)
     },
     wallClock() {
-      noteClockRead(outside)
+      noteClockRead(runState)
       return env.wallClock()
     },
     record: (f, value) => recordOperation(context, calls, f, value),
@@ -170,11 +170,11 @@ export function scriptContext(
 }
 
 function databasesOf(
-  { env, outside }: ClientContext,
+  { env, runState }: UserContext,
   supervisor: ScriptSupervisor,
   calls: UserCalls,
 ): Pick<ScriptContext, 'transaction' | 'sql'> {
-  const database = DATABASE.of(outside)
+  const { database } = runState
   const commit = <T>(begin: () => Future<T>): Future<T> => supervisor.points?.transaction(begin) ?? begin()
   return {
     transaction(work) {
@@ -187,7 +187,7 @@ function databasesOf(
       supervisor.acts()
       const call = { name: 'sql', failure: () => ({}) }
       return calls.promise(call, () => {
-        const sql = sqlDatabaseIn(outside)
+        const sql = sqlDatabaseIn(runState)
         return commit(() => sql.transaction(env, work, () => calls.currentLine()))
       })
     },
@@ -231,17 +231,17 @@ export interface OpenUserOperation extends OpenOperation {
 
 /** The history keeps a result as it was, whatever the script does with the object later. */
 export function recordOperation(
-  { recorder, outside, spec }: ClientContext,
+  { recorder, runState, spec }: UserContext,
   calls: UserCalls,
   f: string,
   value: Json,
 ): OpenUserOperation {
-  SCRIPT_ACTIVITY.of(outside).acts(spec.host)
+  runState.scriptActivity.acts(spec.host)
   const open = recorder.invoke(f, copyValue(value))
   const index = open.index!
-  RECORDED_INVOCATIONS.of(outside).add(index)
+  runState.recordedInvocations.add(index)
   const operation = calls.operation(open, index, f)
-  const hasSucceeded = RECORDED_FUNCTIONS.of(outside)
+  const hasSucceeded = runState.recordedFunctions
   if (!hasSucceeded.has(f)) hasSucceeded.set(f, false)
   return {
     index,
@@ -252,7 +252,7 @@ export function recordOperation(
     fail: error => operation.fail(error),
     info(error, thrown) {
       operation.info(error)
-      noteError(outside, calls, f, error, thrown)
+      noteError(runState, calls, f, error, thrown)
     },
   }
 }

@@ -1,5 +1,4 @@
 /** The HTTP calls of a trial's services, as a `check` gets them. */
-import { OutsideKey } from '../../outside.ts'
 
 /** An HTTP call that a service has made, to a host outside the trial or to one of its `services`. */
 export interface ServiceCall {
@@ -18,5 +17,3 @@ export interface ServiceCall {
   /** The status is 2xx, so the call has had its effect. */
   readonly isAccepted: boolean
 }
-
-export const SERVICE_CALLS = new OutsideKey<ServiceCall[]>('service-calls', () => [])

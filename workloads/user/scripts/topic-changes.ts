@@ -2,26 +2,22 @@
  * Changes of topics by users' `async` code. The history records them, so that the checkers know which topics were
  * deleted, and which changes the cluster must not lose.
  */
-import type { Note } from '../../../checkers/contract.ts'
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { topicConfigProblem } from '../../../src/config/topic.ts'
 import type { PlanOperation, TopicSpec } from '../../../src/config/workload.ts'
 import { requestChange, type TopicChange } from '../../clients/requested-changes.ts'
-import type { ClientContext, OpenOperation } from '../../contract.ts'
+import type { OpenOperation } from '../../contract.ts'
 import { KEEPS_RECORDS } from '../../draft-parts.ts'
-import { optionalKey } from '../../outside.ts'
 import type { UserTopic } from '../fed-topics.ts'
+import type { UserContext } from '../user-state.ts'
 
 type Change = TopicChange extends infer T ? (T extends PlanOperation ? Omit<T, 'id' | 'at' | 'client'> : never) : never
 
 /** What the cluster guarantees depends on these settings, so they must be known before the trial begins. */
 const FIXED = ['min.insync.replicas', 'unclean.leader.election.enable', 'cleanup.policy']
 
-type Context = Pick<ClientContext, 'topics' | 'outside' | 'recorder' | 'spec' | 'replicaRange'>
-
-/** Set if a replication factor that a client gave could not be used. */
-export const UNUSED_FACTOR = optionalKey<Note>('unused-replication-factor')
+type Context = Pick<UserContext, 'topics' | 'runState' | 'recorder' | 'spec' | 'replicaRange'>
 
 export class TopicChanges {
   private readonly context: Context
@@ -57,14 +53,14 @@ export class TopicChanges {
     const reason = fits ? 'the topic would not survive the faults of the trial' : `the cluster permits 1 to ${most}`
     const text =
       `createTopics gave '${topic}' replicationFactor ${usual} instead of ${shownValue(given)}, ` + `because ${reason}`
-    UNUSED_FACTOR.set(this.context.outside, { kind: 'setting', amount: 1, text })
+    this.context.runState.unusedFactor = { kind: 'setting', amount: 1, text }
     return usual
   }
 
   /** Call before the request is sent, because it may have an effect without a response. */
   begin(change: Change): OpenOperation | undefined {
-    const { outside, recorder, spec } = this.context
-    requestChange(outside, { id: -1, at: 0, client: spec.host, ...change } as TopicChange)
+    const { runState, recorder, spec } = this.context
+    requestChange(runState, { id: -1, at: 0, client: spec.host, ...change } as TopicChange)
     switch (change.f) {
       case 'create-topic':
         return recorder.invoke(change.f, { topic: change.spec.name, partitions: change.spec.partitions })

@@ -1,24 +1,21 @@
-/** Gives a finished trial to the user's check, and keeps the outcome until the verdict needs it. */
+/** Gives a finished trial to the user's checks, whose outcome enters the record of the run. */
 import { sinkName } from '../../../src/base/names/sink-name.ts'
 import { accessOf } from '../../../src/base/sql/classify.ts'
-import type { History } from '../../../src/history/operation.ts'
-import { type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
-import {
-  DATABASE,
-  DRAINED_LOG,
-  type JudgedTrial,
-  type ServiceDatabases,
-  sqlDatabaseIn,
-  type UserCheck,
-} from './finished-trial.ts'
+import { type JudgedTrial, type ServiceDatabases, sqlDatabaseIn, type UserCheck } from './finished-trial.ts'
 import type { WorkloadChecker } from './history-checkers.ts'
 import { runCheck } from './run-check.ts'
 import { type CheckersVerdict, operationsFor, runCheckers } from './run-checkers.ts'
-import { userHistory } from './user-history.ts'
 import type { SentRequest } from './sent-request.ts'
-import { SERVICE_CALLS } from './service-calls.ts'
-import type { ControlRuns, FinishedRun } from '../../contract.ts'
-import { definitionError, findingOfResult, wrongResultsFor } from './result-mistakes.ts'
+import type { ServiceCall } from './service-calls.ts'
+import { definitionError, findingOfResult, type ResultMistake, wrongResultsFor } from './result-mistakes.ts'
+import type { RunRecord } from '../../run-record.ts'
+import type { SuiteReferences } from '../suite-references.ts'
+import type { UnknownReason } from '../../../checkers/verdict.ts'
+import type { UserRecord } from '../user-record.ts'
+import { withClients } from './user-history.ts'
+import type { ExternalDatabase } from '../../clients/databases/external-database.ts'
+import type { SqlDatabase } from '../../clients/databases/sql-database.ts'
+import { invariant } from '../../../src/base/assert.ts'
 
 interface UserVerdict extends CheckersVerdict {
   /**
@@ -28,59 +25,74 @@ interface UserVerdict extends CheckersVerdict {
   readonly isOfLog: boolean
 }
 
-/** An error of the check waits here, because it does not matter if the trial is unknown for another reason. */
-const OUTCOME = new OutsideKey<UserVerdict | { readonly error: unknown }>('user-check', () => ({
-  error: new Error("the user's check has not run"),
-}))
+/** The databases of a workload's scripts. */
+interface LiveData {
+  readonly database: ExternalDatabase
+  readonly sqlDatabase: SqlDatabase | undefined
+}
+
+/** What only the check of a service can read. */
+interface ServiceData {
+  readonly databases?: ServiceDatabases
+  readonly requests?: readonly SentRequest[]
+  readonly calls?: readonly ServiceCall[]
+}
+
+/** An error of the check is kept, because it does not matter if the trial is unknown for another reason. */
+export type UserCheckResult = (UserVerdict | { readonly error: unknown }) & {
+  /** Why the check may have passed a run that has failed, or the reverse. */
+  readonly whyUntrusted?: UnknownReason
+}
 
 /** @throws TrialError('config') if the check itself has a mistake, or a result has the wrong type without faults */
-export function userVerdict(outside: ReadonlyOutside): UserVerdict {
-  const outcome = OUTCOME.in(outside)
+export function userVerdict({ userCheck: outcome }: RunRecord): UserVerdict {
+  invariant(outcome !== undefined, "the user's check has not run")
   if ('error' in outcome) throw outcome.error
   if (outcome.mistake !== undefined) throw definitionError(outcome.mistake)
   return outcome
 }
 
-/** Makes a result of the wrong type a finding, if the same plan has no such result without its faults. */
-export async function compareResults({ history, facts, outside }: FinishedRun, runs: ControlRuns): Promise<void> {
-  const outcome = OUTCOME.in(outside)
-  if ('error' in outcome || outcome.mistake === undefined) return
-  const { mistake, ...verdict } = outcome
-  const { checker, completion } = mistake
+export function mayHaveWrongResultByFault({ history, facts, userCheck }: UserRecord): boolean {
+  if (userCheck === undefined || 'error' in userCheck || userCheck.mistake === undefined) return false
+  const { completion } = userCheck.mistake
   const followsFault = history.some(({ f, index }) => f === 'fault-start' && index < completion.index)
-  if (!followsFault && Object.keys(facts.conditions).length === 0) return
-  const control = await runs.withoutFaults()
-  const [wrong] = wrongResultsFor(checker, operationsFor(checker, control.history, control.outside))
-  if (wrong !== undefined) OUTCOME.set(outside, { ...verdict, mistake: { ...mistake, ...wrong } })
-  else OUTCOME.set(outside, { ...verdict, findings: [findingOfResult(mistake), ...verdict.findings] })
+  return followsFault || Object.keys(facts.conditions).length > 0
 }
 
-/** Runs the `checkers` of a workload, after `runUserCheck`, and adds their outcome. */
+/** Makes a result of the wrong type a finding, if the same plan has no such result without its faults. */
+export function withComparedResults<Run extends UserRecord>(trial: Run, { withoutFaults }: SuiteReferences): Run {
+  if (withoutFaults === undefined || !mayHaveWrongResultByFault(trial)) return trial
+  const { mistake, ...verdict } = trial.userCheck as UserVerdict & { readonly mistake: ResultMistake }
+  const [wrong] = wrongResultsFor(mistake.checker, operationsFor(mistake.checker, withoutFaults))
+  return wrong === undefined
+    ? { ...trial, userCheck: { ...verdict, findings: [findingOfResult(mistake), ...verdict.findings] } }
+    : { ...trial, userCheck: { ...verdict, mistake: { ...mistake, ...wrong } } }
+}
+
+/** Runs the `checkers` of a workload, and adds their outcome to that of its `check`. */
 export async function runUserCheckers(
   { name, checkers }: { readonly name: string; readonly checkers?: readonly WorkloadChecker[] },
-  history: History,
-  outside: Outside,
-): Promise<void> {
+  trial: UserRecord,
+  ofCheck: UserCheckResult,
+): Promise<UserCheckResult> {
+  if ('error' in ofCheck) return ofCheck
   try {
-    const ofCheck = userVerdict(outside)
-    const { findings, ...why } = await runCheckers(name, checkers ?? [], history, outside)
-    OUTCOME.set(outside, { ...ofCheck, findings: [...findings, ...ofCheck.findings], ...why })
+    const { findings, ...why } = await runCheckers(name, checkers ?? [], trial)
+    return { ...ofCheck, findings: [...findings, ...ofCheck.findings], ...why }
   } catch (error) {
-    OUTCOME.set(outside, { error })
+    return { error }
   }
 }
 
 export async function runUserCheck(
   { name, check, generator }: { readonly name: string; readonly check?: UserCheck; readonly generator?: unknown },
-  history: History,
-  outside: Outside,
-  {
-    databases,
-    requests = [],
-  }: { readonly databases?: ServiceDatabases; readonly requests?: readonly SentRequest[] } = {},
-): Promise<void> {
-  if (check === undefined) return void OUTCOME.set(outside, { findings: [], isOfLog: false })
-  const log = DRAINED_LOG.in(outside).records
+  record: UserRecord,
+  live: LiveData,
+  { databases, requests = [], calls = [] }: ServiceData = {},
+): Promise<UserCheckResult> {
+  if (check === undefined) return { findings: [], isOfLog: false }
+  // The check may sort these lists.
+  const log = Object.fromEntries(Object.entries(record.log).map(([partition, all]) => [partition, [...all]]))
   const consulted = new Set<string>()
   const seen = <T>(what: string, value: T): T => (consulted.add(what), value)
   // A check may run thousands of queries, which are classified only if it fails.
@@ -95,24 +107,24 @@ export async function runUserCheck(
   const trial: JudgedTrial = {
     // A copy: the check may sort or change it, and the report is made from the history.
     get history() {
-      return seen('history', structuredClone(userHistory(history, outside)))
+      return seen('history', structuredClone(withClients(record.history, record.hosts)))
     },
     get log() {
       return seen(EVERY_TOPIC, log)
     },
     get database() {
-      return seen(EVERY_TABLE, DATABASE.in(outside).rows)
+      return seen(EVERY_TABLE, live.database.rows)
     },
     sql(statement, values) {
       queries.set(statement, () => sinksReadBy('sql', [statement]))
-      return databases?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
+      return databases?.sql(statement, values) ?? sqlDatabaseIn(live).all(statement, values)
     },
     redis: store('redis'),
     mongodb: store('mongodb'),
     mysql: store('mysql'),
     requests,
     get calls() {
-      return seen(EVERY_HOST, SERVICE_CALLS.in(outside))
+      return seen(EVERY_HOST, calls)
     },
     get sqlite() {
       return seen(EVERY_TABLE, databases?.sqlite ?? [])
@@ -122,11 +134,11 @@ export async function runUserCheck(
     const found = await runCheck(name, check, trial)
     const hasSeenDatabase = queries.size > 0 || consulted.has(EVERY_TABLE) || consulted.has(EVERY_HOST)
     const isOfLog = consulted.has(EVERY_TOPIC) && !hasSeenDatabase
-    if (generator === undefined || found.length === 0) return void OUTCOME.set(outside, { findings: found, isOfLog })
+    if (generator === undefined || found.length === 0) return { findings: found, isOfLog }
     const all = [...new Set([...consulted, ...[...queries.values()].flatMap(sinksOf => sinksOf())])]
-    OUTCOME.set(outside, { findings: found.map(one => ({ ...one, consulted: all })), isOfLog })
+    return { findings: found.map(one => ({ ...one, consulted: all })), isOfLog }
   } catch (error) {
-    OUTCOME.set(outside, { error })
+    return { error }
   }
 }
 

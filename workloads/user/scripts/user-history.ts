@@ -1,7 +1,6 @@
 /** The history as a user's checks get it: each operation has the name of its client, and a closed set of fields. */
 import type { History, Json, OperationType, Process } from '../../../src/history/operation.ts'
 import type { UserCode } from '../../contract.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 
 // An interface would not be assignable to the operations of `checkHistory`, which may have further fields.
 /** One line of a history, in Jepsen's shape: the invocation of an operation, or its completion. */
@@ -28,11 +27,5 @@ export type UserOperation = {
 /** What clients saw, in order. */
 export type UserHistory = readonly UserOperation[]
 
-/** The hosts of the workload whose trial this is. */
-export const USER_HOSTS = new OutsideKey<UserCode['hosts']>('user-hosts', () => ({}))
-
 export const withClients = (history: History, hosts: UserCode['hosts']): History =>
   history.map(one => (one.node === undefined ? one : { ...one, client: hosts[one.node]?.label ?? one.node }))
-
-export const userHistory = (history: History, outside: ReadonlyOutside): History =>
-  withClients(history, USER_HOSTS.in(outside))

@@ -3,52 +3,42 @@
  * command. Without a real producer, a reference producer sends the same records.
  */
 import { drainTopics } from '../../../../workloads/clients/drain.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { LOG_STARTS, type Outside, OutsideKey } from '../../../../workloads/outside.ts'
 import { InvariantError } from '../../../base/assert.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs, US_PER_SECOND } from '../../../base/time.ts'
 import { encodeUtf8 } from '../../../base/text/utf8.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../../config/client.ts'
-import type { Env } from '../../../simulator/api/env.ts'
 import type { Json } from '../../../history/operation.ts'
 import { Producer } from '../../../kafka/client/producer/producer.ts'
 import { isFiller } from '../../../kafka/protocol/records/filler.ts'
 import { ObservedService } from '../../../kafka/wire/tap/service/observed-service.ts'
 import { ConnectionTap } from '../../../kafka/wire/tap/tap.ts'
 import { unsupportedVersionText } from '../../../kafka/wire/unsupported-version.ts'
-import { DEPENDENCIES } from '../../../service/hosting/dependencies/dependencies.ts'
 import { commandRuntime } from '../../../service/hosting/process/command-runtime.ts'
 import { brokerErrors } from '../../../service/hosting/traffic/broker-errors.ts'
 import { topicLookup } from '../../../../workloads/injection/topic-lookup.ts'
 import { withoutFillers } from '../../../service/hosting/traffic/without-fillers.ts'
 import { observeCut } from '../../../service/hosting/workload/command-workload.ts'
-import {
-  EXPERIMENT_STATE,
-  type ExperimentEvent,
-  RUNNER_HOST,
-} from '../../../service/hosting/workload/experiment-state.ts'
+import { type ExperimentEvent, RUNNER_HOST } from '../../../service/hosting/workload/experiment-state.ts'
 import { Termination } from '../../../service/hosting/workload/termination.ts'
 import { checkLibrary } from './check-library.ts'
 import { ProcessHistory, valueOf } from './process-history.ts'
-import { REPORTED, type RunOutcome } from './reported.ts'
+import type { RunOutcome } from './reported.ts'
 import { sendUpstream, UPSTREAM_HOST } from './upstream.ts'
 import { KEYS, RECORDS_PER_SECOND, TOPIC } from './verifiable-protocol.ts'
 import { resolveService } from '../../../service/definition/resolve-service.ts'
 import { NO_LINE } from '../../../simulator/api/observations/service.ts'
 import type { LibraryWorkload } from '../../../../workloads/kinds.ts'
+import { type LibraryContext, LibraryState, type LibraryTypes } from './library-state.ts'
 
 export const GRACE_MS = 10_000
 
 /** The runtime for real processes takes a definition. A library has no feeds and no databases. */
 export const LIBRARY_DEFINITION = resolveService({ name: 'client-library', feeds: [] })
 
-/** By host, its latest process. */
-const PROCESSES = new OutsideKey('library-processes', () => new Map<string, Env>())
-
 const runtime = commandRuntime(LIBRARY_DEFINITION, '.')
 
-export const libraryWorkload: LibraryWorkload = {
+export const libraryWorkload: LibraryWorkload<LibraryTypes> = {
   kind: 'library',
   name: LIBRARY_DEFINITION.name,
   describes: 'a producer and consumers of a client library, as real processes',
@@ -61,31 +51,33 @@ export const libraryWorkload: LibraryWorkload = {
   },
   drain: context => drainTopics(context, record => (isFiller(record) ? undefined : valueOf(record))),
   checkers: [],
-  check: (history, context, outside) => checkLibrary(history, context, REPORTED.in(outside), LOG_STARTS.in(outside)),
-  restartsAfter: ({ outside }) => !EXPERIMENT_STATE.in(outside).stop.isSettled,
-  receive(host, event, outside) {
-    if (host === RUNNER_HOST) apply(event as ExperimentEvent | { readonly outcome: RunOutcome }, outside)
-    else runtime.receive(outside, host, event as Json)
+  createState: given => new LibraryState(given, {}),
+  record: (ended, { reports, logStarts }) => ({ ...ended, reports, logStarts }),
+  check: ({ history, cluster, reports, logStarts }) => checkLibrary(history, cluster, reports, logStarts),
+  restartsAfter: ({ runState }) => !runState.experiments.stop.isSettled,
+  receive(host, event, runState) {
+    if (host === RUNNER_HOST) apply(event as ExperimentEvent | { readonly outcome: RunOutcome }, runState)
+    else runtime.receive(runState, host, event as Json)
   },
 }
 
-function apply(event: ExperimentEvent | { readonly outcome: RunOutcome }, outside: Outside): void {
-  if ('outcome' in event) REPORTED.of(outside).outcome = event.outcome
-  else if ('cut' in event) observeCut(event, PROCESSES.in(outside).get(event.cut), outside)
-  else if ('stop' in event) EXPERIMENT_STATE.of(outside).finish()
+function apply(event: ExperimentEvent | { readonly outcome: RunOutcome }, runState: LibraryState): void {
+  if ('outcome' in event) runState.reports.outcome = event.outcome
+  else if ('cut' in event) observeCut(event, runState.processes.get(event.cut), runState)
+  else if ('stop' in event) runState.experiments.finish()
 }
 
-function* runProcess(context: ClientContext): Task<void> {
-  const { env, facts, outside, recorder, logEnds, edge } = context
-  const history = new ProcessHistory(env, recorder, REPORTED.of(outside))
+function* runProcess(context: LibraryContext): Task<void> {
+  const { env, facts, runState, recorder, logEnds, edge } = context
+  const history = new ProcessHistory(env, recorder, runState.reports)
   const observed = new ObservedService({ env, topicOf: topicLookup(logEnds).nameOf, line: () => NO_LINE })
-  const errors = brokerErrors(env, DEPENDENCIES.of(outside))
+  const errors = brokerErrors(env, runState.dependencies)
   const termination = new Termination(runtime, context, { root: '.', gracePeriodMs: GRACE_MS })
-  PROCESSES.of(outside).set(env.node, env)
+  runState.processes.set(env.node, env)
   const process = runtime.start(
     {
       env,
-      trial: outside,
+      trial: runState,
       touched: drained => edge.touched(drained),
       hold: work => edge.hold(work),
       route: () => undefined,
@@ -98,21 +90,21 @@ function* runProcess(context: ClientContext): Task<void> {
         if (!line.startsWith('{')) env.observe({ kind: 'service-wrote', line, source: null })
       },
       stopped: termination.stopped,
-      sentUnsupported: request => void (REPORTED.of(outside).unsupported ??= unsupportedVersionText(env.node, request)),
+      sentUnsupported: request => void (runState.reports.unsupported ??= unsupportedVersionText(env.node, request)),
     },
     { entry: '', folder: '.', args: [], preload: [], environment: {} },
   )
   termination.expect(process)
-  yield* EXPERIMENT_STATE.of(outside).stop.wait()
+  yield* runState.experiments.stop.wait()
   process.stop('SIGTERM')
   yield* env.sleep(msToUs(GRACE_MS)).wait()
   env.halt('shutdown')
 }
 
-function* sendSteadily({ env, spec, outside, recorder }: ClientContext): Task<void> {
+function* sendSteadily({ env, spec, runState, recorder }: LibraryContext): Task<void> {
   const producer = new Producer(env, { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config })
-  const history = new ProcessHistory(env, recorder, REPORTED.of(outside))
-  const { stop } = EXPERIMENT_STATE.of(outside)
+  const history = new ProcessHistory(env, recorder, runState.reports)
+  const { stop } = runState.experiments
   for (let number = 0; !stop.isSettled; number++) {
     const value = `${env.incarnation}.${number}`
     const record = { topic: TOPIC, key: encodeUtf8(`${number % KEYS}`), value: encodeUtf8(value) }

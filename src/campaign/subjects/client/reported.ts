@@ -1,10 +1,7 @@
 /** What the libraries of one run have told their callers, and what the wire has shown beside that. */
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { ClientRole, ConsumerCall, Place } from './verifiable-protocol.ts'
 import type { ReasonCode } from '../../../../checkers/catalogue/reason-codes.ts'
-
-export const REPORTED = new OutsideKey('library-reports', () => new LibraryReports())
 
 export interface TimedPlace extends Place {
   readonly host: string

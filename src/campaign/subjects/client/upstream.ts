@@ -1,22 +1,17 @@
 /** A simulated producer beside the library's own. It writes the backlog, and gives the log its shape. */
 import { UpstreamProducer } from '../../../../workloads/clients/upstream-producer.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
 import { encodeUtf8 } from '../../../base/text/utf8.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../../config/client.ts'
 import type { Conditions } from '../../../config/conditions.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import { ProcessHistory } from './process-history.ts'
 import { LibraryReports } from './reported.ts'
 import { KEYS, PARTITIONS, TOPIC } from './verifiable-protocol.ts'
+import type { LibraryContext } from './library-state.ts'
 
 export const UPSTREAM_HOST = 'upstream'
-
-/** The number of its acknowledged records, and by partition the offset of the last one. */
-export const UPSTREAM = new OutsideKey('library-upstream', () => ({ written: 0, last: new Map<string, number>() }))
 
 /** No process of the other producer gets so high a prefix. */
 const PREFIX = 1_000_000
@@ -32,14 +27,14 @@ const shapesLog = ({ transactionMarkers, offsetGaps, abortedRecords }: Condition
 export const needsUpstream = (conditions: Conditions = {}): boolean =>
   conditions.backlog !== undefined || shapesLog(conditions)
 
-export function* sendUpstream(context: ClientContext, closeMs: Millis): Task<void> {
-  const { env, spec, outside, recorder } = context
+export function* sendUpstream(context: LibraryContext, closeMs: Millis): Task<void> {
+  const { env, spec, runState, recorder } = context
   const { conditions } = context.facts
   const config = { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config }
   const producer = new UpstreamProducer(context, config)
   // Its acknowledgements are kept apart, because they would hide a stall of the library's producer.
   const history = new ProcessHistory(env, recorder, new LibraryReports())
-  const upstream = UPSTREAM.of(outside)
+  const { upstream } = runState
   let number = 0
   function* send(length: number, headers: typeof PADDING, isAborted = false): Task<void> {
     const sends = Array.from({ length }, () => {
@@ -57,7 +52,7 @@ export function* sendUpstream(context: ClientContext, closeMs: Millis): Task<voi
     }
   }
   yield* send((conditions.backlog ?? 0) - upstream.written, PADDING)
-  for (let round = 0; shapesLog(conditions) && !EXPERIMENT_STATE.of(outside).stop.isSettled; round++) {
+  for (let round = 0; shapesLog(conditions) && !runState.experiments.stop.isSettled; round++) {
     yield* send(RECORDS_PER_ROUND, [], conditions.abortedRecords !== undefined && round % ABORTS_ONE_IN === 0)
     yield* env.sleep(BETWEEN_ROUNDS_US).wait()
   }

@@ -7,7 +7,6 @@ import { builtInEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import { idsIn } from '../../../service/side-effects.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import { type Experiment, isSameExperiment } from '../../../plan/sweep/experiment.ts'
 import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
@@ -29,7 +28,7 @@ export const experimentIndexOfRecord = ({ finished }: ProcessRun, id: number): n
  * Returns the index of the finding's first experiment, -1 for the baseline, or undefined if the records do not tell.
  */
 export function experimentIndexOf(run: ProcessRun, finding: Finding): number | undefined {
-  const { stored, faultFree } = EXPERIMENT_STATE.in(run.outside)
+  const { stored, faultFree } = run.runState.experiments
   // A violation in the calls of an API shows at its last call, but may name a write of any earlier experiment.
   const { impossible } = builtInEvidence(finding)
   if (impossible !== undefined) return experimentIndexOfRecord(run, impossible.id)

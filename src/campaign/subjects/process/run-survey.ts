@@ -9,7 +9,6 @@ import { knowsCallers } from '../../../service/hosting/process/network/fixed-por
 import { isOwnTopic } from '../../../service/definition/sinks.ts'
 import { commandOf } from '../../../service/hosting/workload/command-workload.ts'
 import type { SubjectResult } from '../core/subject.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import { guessedFeeds } from '../../../trial/process/learned-feeds.ts'
 import { failuresOf } from './sweep-results.ts'
 import type { CommandSurvey, NetworkAbilities } from '../../../trial/process/survey-result.ts'
@@ -17,7 +16,6 @@ import { ProcessSubject } from './process-subject.ts'
 import { commitsRarely } from '../../../trial/process/experiments/record-waits.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
-import { SIDE_EFFECTS } from '../../../service/side-effects.ts'
 import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
 export const networkAbilities = async (): Promise<NetworkAbilities> => ({
@@ -45,7 +43,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
   // `places` and `place` are the names of sinks in the JSON output.
   const { places: sinkCounts = [], state = [], filtered } = (run && sinkCountsOf(run.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [], groups = [] } = run?.topics ?? {}
-  const rejections = run ? [...rejectedFeeds(run.checkedRecords, SIDE_EFFECTS.in(run.outside))] : []
+  const rejections = run ? [...rejectedFeeds(run.checkedRecords, run.record.effects)] : []
   const rejected = rejections.map(([feed]) => feed)
   const [rejection] = rejections.map(
     ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
@@ -74,14 +72,13 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     unusedDatabases: sweep.network!.unusedDatabases,
     warnings,
     filtered,
-    rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, SIDE_EFFECTS.in(run.outside))),
-    isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
+    rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, run.record.effects)),
+    isBlocked: verdict !== 'valid' && run !== undefined && run.runState.experiments.uncommitted.size > 0,
     ...(hasRareCommits && { rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true } }),
     run: run && {
-      history: run.result.history,
-      facts: run.facts,
-      outside: run.outside,
-      isDrained: true,
+      // `trial init` learns what it can also from a run whose drain has not ended.
+      record: { ...run.record, history: run.result.history, isDrained: true },
+      runState: run.runState,
       topics: run.topics,
     },
   }

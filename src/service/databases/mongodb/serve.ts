@@ -5,7 +5,6 @@
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../simulator/api/env.ts'
 import type { DependencyOperation } from '../../../simulator/api/injected-errors.ts'
-import { type PendingWrite, tableOf } from '../../hosting/row-writes.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'
 import type { Collections } from './collections.ts'
@@ -27,6 +26,7 @@ import { ALL, AT_ONCE, type Mongod } from './mongod.ts'
 import { makeRepeatable, type Pins } from './repeatable-commands.ts'
 import { helloResponse, repeatableResponse } from './repeatable-responses.ts'
 import type { Transactions } from './transactions.ts'
+import { type PendingWrite, tableOf } from '../../record/writes.ts'
 
 /** The defaults of `transactionLifetimeLimitSeconds`, `ttlMonitorSleepSecs` and `maxAwaitTimeMS`. */
 const TRANSACTION_LIFETIME_US = msToUs(60_000)

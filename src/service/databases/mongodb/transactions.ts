@@ -6,7 +6,7 @@ import { collectionOf, isInTransaction, isWritingPipeline, kindOf, statementsFie
 import { bson, type Document } from './documents.ts'
 import { errorOf } from './messages.ts'
 import { AT_ONCE, type Mongod } from './mongod.ts'
-import type { PendingWrite } from '../../hosting/row-writes.ts'
+import type { PendingWrite } from '../../record/writes.ts'
 
 const WRITE_CONFLICT = 112
 /** Matches the pipeline stages that read other collections. */

@@ -3,12 +3,12 @@
  * definition lists as `results`.
  */
 import type { Millis } from '../../../base/time.ts'
-import type { PendingWrite } from '../../hosting/row-writes.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
 import { effectsOfKey, matchesKey, patternOfKey, rowsOfKey, type StoredKey } from './key-effects.ts'
 import { CONTENTS, DUMP, FAR_MS, SWEEP } from './lua.ts'
 import type { RedisProcess } from './redis-process.ts'
 import { type Command, fromUtf8, itemsOf, textOf, textsOf } from './resp.ts'
+import type { PendingWrite } from '../../record/writes.ts'
 
 /** Each entry has a database, a key, the server's expiry time or -1, and the value as DUMP returns it. */
 export type RedisSnapshot = readonly (readonly string[])[]

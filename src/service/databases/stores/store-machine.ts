@@ -7,14 +7,15 @@ import { TrialError } from '../../../base/trial-error.ts'
 import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { DependencyOperation, StoreErrorName } from '../../../simulator/api/injected-errors.ts'
 import { type Chunk, chunkFrame, type Connection } from '../../../simulator/api/network.ts'
-import type { Outside } from '../../../../workloads/outside.ts'
-import { DEPENDENCIES } from '../../hosting/dependencies/dependencies.ts'
-import { ROW_WRITES, type RowWrites } from '../../hosting/row-writes.ts'
+import type { RowWrites } from '../../hosting/row-writes.ts'
 import { type StoreName, STORES } from '../../definition/stores.ts'
 import { idsIn } from '../../side-effects.ts'
-import { TRAFFIC } from '../../hosting/traffic/service-traffic.ts'
 import { Framer, type SizeOf } from './framer.ts'
 import { shortened } from '../../../base/text/shortened.ts'
+import type { ServiceState } from '../../hosting/service-state.ts'
+
+/** What a database server tells of its work. */
+export type StoreObservers = Pick<ServiceState, 'rowWrites' | 'dependencies' | 'traffic'>
 
 /** The delay between running a request and sending its response, so that a fault can fall in between. */
 const RESPOND_US = { least: 50, range: 500 }
@@ -34,7 +35,7 @@ export interface StoreSession {
 export interface MachineOptions {
   readonly store: StoreName
   readonly env: Env
-  readonly outside: Outside
+  readonly runState: StoreObservers
   readonly isFirst: boolean
   /** The trial's value of the condition `jitter`. */
   readonly jitterMs?: number
@@ -80,7 +81,7 @@ export class StoreMachine {
 
   /** Engines report their writes here, so that the order of updates can be checked. */
   get rowWrites(): RowWrites {
-    return ROW_WRITES.of(this.options.outside)
+    return this.options.runState.rowWrites
   }
 
   drawResponseDelay(): Micros {
@@ -165,9 +166,9 @@ export class StoreClient {
     ids: Iterable<number> = idsIn(text),
     impossible?: StoreErrorName,
   ): Exclude<StoreErrorName, 'response-lost'> | undefined {
-    const { env, outside } = this.machine.options
+    const { env, runState } = this.machine.options
     const use = { client: this.peer, operations, subject: shortened(text, MAX_SUBJECT), ids, impossible }
-    const error = DEPENDENCIES.of(outside).use(env, use)?.error as StoreErrorName | undefined
+    const error = runState.dependencies.use(env, use)?.error as StoreErrorName | undefined
     if (error === 'closed') this.close()
     if (error !== 'response-lost') return error
     this.losesResponse = true
@@ -192,7 +193,7 @@ export class StoreClient {
 
   /** Reports that data have changed, so the services are not idle. `results` has the record ids in the change. */
   changed(results: Iterable<number>): void {
-    const traffic = TRAFFIC.in(this.machine.options.outside)
+    const { traffic } = this.machine.options.runState
     traffic?.works()
     traffic?.lateWork?.left('database', results)
   }

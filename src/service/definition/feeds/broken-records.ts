@@ -6,11 +6,7 @@ import { encodeUtf8 } from '../../../base/text/utf8.ts'
 import type { BrokenKind } from '../../../config/feeding.ts'
 import type { PlanOperation } from '../../../config/workload.ts'
 import type { PayloadOf } from '../../../../workloads/clients/records.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import { FIRST_ID } from '../../side-effects.ts'
-
-/** The ids of the broken records of a trial. They need no side effect. */
-export const BROKEN_IDS = new OutsideKey<ReadonlySet<number>>('service-broken-ids', () => new Set())
 
 const OTHER_SHAPES = ['{}', '[]', '{"type":"unknown","version":2}', '"text"', '42', 'null']
 

@@ -8,16 +8,14 @@ import type { PlanOperation } from '../../../config/workload.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { type Decoded, fingerprintOf } from '../../../kafka/protocol/records/record-text.ts'
 import { encodeRecord, type PayloadOf, type ReadRecord } from '../../../../workloads/clients/records.ts'
-import { optionalKey, type Outside } from '../../../../workloads/outside.ts'
 import type { ResolvedService } from '../resolved-service.ts'
 import { portOf, registryAddresses } from '../../hosting/registry/addresses.ts'
 import { registryResponse } from '../../hosting/registry/rest-api.ts'
 import type { SchemaStore } from '../../hosting/registry/schema-store.ts'
 import type { Part, TopicSchemas } from '../../hosting/registry/topic-schemas.ts'
 import { withGeneratedIds } from '../../hosting/requests/generated-ids.ts'
-import { SENT_REQUESTS } from '../../hosting/requests/sent-requests.ts'
 import type { OutsideAnswer, OutsideCall } from '../../hosting/runtime.ts'
-import { FIRST_ID, idsIn, type SideEffect, SIDE_EFFECTS, withEncodedIds } from '../../side-effects.ts'
+import { FIRST_ID, idsIn, type SideEffect, withEncodedIds } from '../../side-effects.ts'
 import { isText, possibleIds, shownBytes, textOfBytes } from './encoded-ids.ts'
 import { serializedNumber } from './serialized-numbers.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
@@ -33,9 +31,7 @@ import { storedInputOf } from '../../../config/input.ts'
 import { hasOldDates } from './old-dates.ts'
 import { seedsOfSamples } from '../input/sample-steps.ts'
 import { stepOrigins } from '../input/step-origins.ts'
-
-/** Set before the first client of a trial runs. */
-export const TRIAL_FEEDS = optionalKey<TrialFeeds>('service-feeds')
+import type { ServiceState } from '../../hosting/service-state.ts'
 
 export class TrialFeeds {
   readonly seeds: Seeds | undefined
@@ -59,8 +55,13 @@ export class TrialFeeds {
   /** The first error of the definition that arose inside a service's code. It is kept, so that code cannot catch it. */
   private failure: TrialError | undefined = undefined
 
-  static of(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[], outside: Outside) {
-    return TRIAL_FEEDS.in(outside) ?? TRIAL_FEEDS.set(outside, new TrialFeeds(definition, schemas, plan))!
+  static of(
+    definition: ResolvedService,
+    schemas: TopicSchemas,
+    plan: readonly PlanOperation[],
+    runState: ServiceState,
+  ) {
+    return (runState.feeds ??= new TrialFeeds(definition, schemas, plan))
   }
 
   private constructor(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[]) {
@@ -175,14 +176,14 @@ export class TrialFeeds {
   }
 
   /** Adds the ids that are encoded, or that only a generated key refers to, to the text of each side effect. */
-  withAllIds(traces: readonly SideEffect[], outside: Outside): readonly SideEffect[] {
-    const requests = new Set([...SENT_REQUESTS.in(outside).values()].map(({ id }) => id))
+  withAllIds(traces: readonly SideEffect[], runState: ServiceState): readonly SideEffect[] {
+    const requests = new Set([...runState.sentRequests.values()].map(({ id }) => id))
     return withGeneratedIds(withEncodedIds(traces, this.ids), requests, this.isSystem)
   }
 
   /** Called when all side effects are known. */
-  conclude(outside: Outside): void {
-    const traces = this.withAllIds(SIDE_EFFECTS.in(outside), outside)
-    SIDE_EFFECTS.set(outside, [...(this.seeds === undefined ? traces : withoutDecoySinks(traces, this.seeds.decoys))])
+  conclude(runState: ServiceState): void {
+    const traces = this.withAllIds(runState.sideEffects, runState)
+    runState.sideEffects = [...(this.seeds === undefined ? traces : withoutDecoySinks(traces, this.seeds.decoys))]
   }
 }

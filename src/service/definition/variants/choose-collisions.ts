@@ -5,12 +5,12 @@ import { variantName } from '../../../config/variants.ts'
 import { isSwitchedOff } from '../feeds/variant-options.ts'
 import type { ObservedStep, RunObservation } from '../../verdict/observation/observation.ts'
 import { stepWrites } from '../../verdict/observation/step-writes.ts'
-import type { SinkWrite } from '../../hosting/operation-log.ts'
 import { idsIn, isStored, type SideEffect } from '../../side-effects.ts'
 import { kindOf, kindsOfRow } from './collisions.ts'
 import { rowsOf, selectorOf } from './seed-rows.ts'
 import type { Template } from './template.ts'
 import type { VariableInput } from './variation.ts'
+import type { SinkWrite } from '../../record/writes.ts'
 
 /** Each key costs up to two variants, and each variant a baseline, a trial and its reference run. */
 const MAX_KEYS = 2

@@ -15,6 +15,7 @@ import { cellsOf, inputFields } from '../../verdict/observation/rows.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import { entityStepOf, LASTING_ENTITIES } from './mixed-ids.ts'
 import { TIME } from './sampled-entities.ts'
+import { rowWritersOf } from '../../record/row-history.ts'
 
 /** Returns the final values of the updated columns, in the rows that several steps of one entity have written. */
 export function updatedCells({ steps, state, rowHistory }: RunObservation) {
@@ -23,7 +24,9 @@ export function updatedCells({ steps, state, rowHistory }: RunObservation) {
     const changes = rowHistory?.changes.get(row.sink)
     if (changes === undefined) return []
     // If the service writes by a timer, any step of the row's entity may have changed it.
-    const writers = stepsIn(row).filter(({ id }) => changes.hasLateChanges || rowHistory!.writersOf(row).includes(id))
+    const writers = stepsIn(row).filter(
+      ({ id }) => changes.hasLateChanges || rowWritersOf(rowHistory, row).includes(id),
+    )
     if (writers.length < 2) return []
     const inputs = writers.flatMap(inputFields)
     const isInput = (cell: string): boolean => inputs.some(field => field === cell || Number(field) === Number(cell))

@@ -58,7 +58,7 @@ function isClosed(file: FileCoverage, { id, wanted, left, right, branch }: Guard
 
 /** Returns a test of whether a span of code has a write that never ran, directly or in a function that it calls. */
 function missedWrites(baseline: RunCoverage): (file: FileCoverage, span: Span) => boolean {
-  const known = new KnownWrites(baseline)
+  const known = new KnownWrites(baseline.calls)
   const writing = new Set<string | undefined>()
   const writes = (call: CallInCode): boolean => known.textOf(call) !== undefined || writing.has(call.names.at(-1))
   const has = ({ outline, counts }: FileCoverage, span: Span): boolean =>

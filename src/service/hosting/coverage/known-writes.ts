@@ -8,7 +8,7 @@ import { pathBelow } from '../../../../workloads/user/scripts/user-place.ts'
 import { type CodeCounts, packCounts } from '../../../base/runtime/code-counts.ts'
 import { withSlashes } from '../../../base/files/native-path.ts'
 import type { CallInCode } from './code-outline.ts'
-import type { RunCoverage } from './run-coverage.ts'
+import type { CoverageRecord } from '../../record/service-record.ts'
 
 const calleeOf = ({ names, method }: CallInCode): string => `${names[0]} ${method}`
 
@@ -18,8 +18,8 @@ export class KnownWrites {
   /** The methods that were seen to execute their SQL argument, unlike a logger. */
   private readonly runsSql = new Set<string>()
 
-  constructor(baseline: RunCoverage | undefined) {
-    for (const [call, { runs, writes }] of baseline?.calls ?? []) {
+  constructor(baselineCalls: CoverageRecord['calls'] | undefined) {
+    for (const [call, { runs, writes }] of baselineCalls ?? []) {
       if (call.awaitsArgument && !call.takesSql) continue
       // A timer of the service may run between a call and its write, so the counts are inexact and the majority
       // decides.
@@ -44,7 +44,7 @@ export class KnownWrites {
   }
 
   /** Packs a run's counters with the lines and writes that they stand for. Returns undefined if nothing was counted. */
-  countsOf({ files: counted }: RunCoverage, folder: string): CodeCounts | undefined {
+  countsOf(counted: CoverageRecord['files'], folder: string): CodeCounts | undefined {
     if (counted.length === 0) return undefined
     const files = counted.map(({ outline: { file, counters, calls } }) => ({
       name: pathBelow(folder, file),

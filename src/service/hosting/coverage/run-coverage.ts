@@ -3,11 +3,8 @@
  * without faults (the baseline) is "surveyed": it also records which calls write, and the values in comparisons.
  */
 import { types } from 'node:util'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { OperandValue } from '../../../config/injection-point.ts'
 import type { CallInCode, CodeOutline } from './code-outline.ts'
-
-export const RUN_COVERAGE = new OutsideKey('service-run-coverage', () => new RunCoverage(false))
 
 /** How many values are kept for one expression, in addition to its smallest and largest number. */
 const MAX_VALUES = 62

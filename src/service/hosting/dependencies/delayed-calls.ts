@@ -4,7 +4,6 @@
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { Env } from '../../../simulator/api/env.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 
 /** A little more than `headersTimeout` of undici. */
 export const MAX_CALL_US = msToUs(305_000)
@@ -20,9 +19,7 @@ interface DelayedCall {
   endedAt?: Micros
 }
 
-export const DELAYED_CALLS = new OutsideKey('service-delayed-calls', () => new DelayedCalls())
-
-class DelayedCalls {
+export class DelayedCalls {
   private readonly calls: DelayedCall[] = []
 
   /** @returns a function to call when the service gets its response or gives up */

@@ -8,7 +8,6 @@ import type { Env } from '../../../simulator/api/env.ts'
 import type { InjectedError, InjectedErrorName, DependencyOperation } from '../../../simulator/api/injected-errors.ts'
 import type { DependencyFailure } from '../../../simulator/api/observations/dependency.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { InjectedResponse } from '../../../base/failure-response.ts'
 
 /** An operation without a record's id counts as processing if its process fetched records within this time. */
@@ -24,8 +23,6 @@ export interface Use {
   readonly scope?: string
   readonly impossible?: InjectedErrorName | undefined
 }
-
-export const DEPENDENCIES = new OutsideKey('service-dependencies', () => new Dependencies())
 
 export class Dependencies {
   readonly failures: DependencyFailure[] = []

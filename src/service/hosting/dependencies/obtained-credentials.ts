@@ -3,7 +3,6 @@
  * has been revoked or has expired. A credential from the service's settings is never refused in this way, because the
  * service could not replace it.
  */
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import { credentialsIn } from '../../../base/secrets/credentials.ts'
 import { isSecretName } from '../../../base/secrets/env-file.ts'
 import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
@@ -16,8 +15,6 @@ import { idsIn, sideEffectOfCall } from '../../side-effects.ts'
 const MISSING = 'undefined'
 /** A shorter text may stand in a response and in a header by coincidence. */
 const MIN_LENGTH = 3
-
-export const OBTAINED_CREDENTIALS = new OutsideKey('service-obtained-credentials', () => new ObtainedCredentials())
 
 /** The latest response to one process from an endpoint whose calls belong to no record. */
 interface Grant {

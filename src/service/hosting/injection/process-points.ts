@@ -3,8 +3,6 @@
  * and HTTP hosts, and before their responses. It reports each to the nemesis, which may inject a fault there, and in
  * the baseline to the `PointSurvey`.
  */
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { SqlStatement } from '../../../base/sql/classify.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
 import { type InjectionPoint, isOfStart, MAX_OCCURRENCES, pointName } from '../../../config/injection-point.ts'
@@ -18,19 +16,18 @@ import { noRequestedTopics } from '../traffic/requested-topics.ts'
 import { topicLookup } from '../../../../workloads/injection/topic-lookup.ts'
 import { InputRecords } from './input-records.ts'
 import { type KafkaProcess, KafkaMessages } from './kafka-messages.ts'
-import { POINT_SURVEY, withHost } from '../../../../workloads/injection/point-survey.ts'
+import { withHost } from '../../../../workloads/injection/point-survey.ts'
 import { StatementMessages, messageOfCall } from './statement-messages.ts'
 import { mergeMessages, type ServiceMessage, type ServiceMessageReader } from './service-message.ts'
-import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 import type { InputOperation } from '../../../config/input.ts'
-import { noteWrite, SENT_WRITES } from './sent-writes.ts'
+import { noteWrite } from './sent-writes.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
+import type { HostContext } from '../service-state.ts'
 
 type Phase = 'before' | 'after'
 type Message = InjectionPoint & Pick<ServiceMessage, 'ids' | 'sink'>
 
 const DATABASES = [POSTGRES_HOST, ...STORE_NAMES] as const
-const RECORDS = new OutsideKey<InputRecords | undefined>('service-input-records', () => undefined)
 
 interface Place {
   readonly occurrence: number
@@ -44,7 +41,7 @@ const namesAt = (name: string, places: readonly Place[]): readonly string[] => [
 ]
 
 export class ProcessPoints {
-  private readonly context: ClientContext
+  private readonly context: HostContext
   private readonly records: InputRecords
   private readonly topics = noRequestedTopics()
   private readonly kafka: KafkaProcess = { hasConnected: false, isReading: false, inTransaction: new Map() }
@@ -55,17 +52,17 @@ export class ProcessPoints {
   /** Like `current`, but a message that has only the number of an entity also changes it. */
   private inputs: readonly number[] = []
 
-  private constructor(context: ClientContext, records: InputRecords) {
+  private constructor(context: HostContext, records: InputRecords) {
     this.context = context
     this.records = records
   }
 
   /** Returns undefined in a run that does not use injection points. */
-  static of(context: ClientContext, definition: SeededDefinition): ProcessPoints | undefined {
-    const { facts, outside, allOperations } = context
-    if (!facts.awaitedPoints && POINT_SURVEY.in(outside) === undefined) return undefined
-    const records = RECORDS.in(outside) ?? new InputRecords(definition, allOperations)
-    return new ProcessPoints(context, RECORDS.set(outside, records)!)
+  static of(context: HostContext, definition: SeededDefinition): ProcessPoints | undefined {
+    const { facts, runState, allOperations } = context
+    if (!facts.awaitedPoints && runState.given.pointSurvey === undefined) return undefined
+    runState.inputRecords ??= new InputRecords(definition, allOperations)
+    return new ProcessPoints(context, runState.inputRecords)
   }
 
   gate({ host, port }: Address): MessageGate | undefined {
@@ -118,7 +115,7 @@ export class ProcessPoints {
     if (protocol === undefined) return undefined
     const statements = new StatementMessages(
       { protocol, peer, isEntity: records.isEntity },
-      context.outside,
+      context.runState,
       records.has,
       () => {},
     )
@@ -130,13 +127,13 @@ export class ProcessPoints {
 
   /** @param releasedName another name for which a fault may wait. It has its own occurrences, and is not surveyed. */
   private pass(phase: Phase, given: Message, peer: string | null, releasedName?: string): void {
-    const { env, outside, stop } = this.context
+    const { env, runState, stop } = this.context
     const message = { ...given, ids: given.ids.filter(this.records.has) }
     const inputs = given.ids.length > 0 ? this.records.withEntities(given.ids) : this.inputs
     if (given.kind !== 'commit') this.inputs = inputs
     const name = `${phase} ${this.records.withoutEntities(message.name)}`
     const isWrite = phase === 'before' && message.kind === 'write' && !message.endsTransaction
-    if (isWrite) RUN_COVERAGE.of(outside).wrote()
+    if (isWrite) runState.coverage.wrote()
     const places = isOfStart(message) ? [{ occurrence: 1, feed: undefined }] : this.count(name, message)
     if (phase === 'after' && message.kind === 'commit') this.records.commit(given.ids)
     // The steps of one fetch share their counts, so a message for an entity may be beyond the limit without any loop.
@@ -146,9 +143,9 @@ export class ProcessPoints {
     }
     if (places.length === 0) return
     // The requests with which a process leaves its group are no part of its work.
-    if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...message, name }, places, env.now())
+    if (!stop.isSettled) runState.given.pointSurvey?.add({ ...message, name }, places, env.now())
     // Broken records are sent last, so the service may only read them after the fault phase.
-    if (isWrite && (!stop.isSettled || this.records.hasBroken)) noteWrite(SENT_WRITES.of(outside), name, message)
+    if (isWrite && (!stop.isSettled || this.records.hasBroken)) noteWrite(runState.sentWrites, name, message)
     if (!isOfStart(message) && (message.ids.length > 0 ? message.ids : this.current).every(this.records.isSpared))
       return
     const released = releasedName === undefined ? name : `${phase} ${releasedName}`

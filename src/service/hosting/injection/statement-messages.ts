@@ -3,17 +3,16 @@
  * injection points are named. For each statement it finds the input records that it concerns. It also makes the
  * `ServiceMessage` of an HTTP call.
  */
-import type { Outside } from '../../../../workloads/outside.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { Observation } from '../../../simulator/api/observation.ts'
 import { ObservedStatements } from '../../databases/observed-statements.ts'
-import { STORE_TRIALS } from '../../databases/store-host.ts'
 import { possibleIds } from '../../definition/feeds/encoded-ids.ts'
 import type { ByteTap, HttpRequest } from '../runtime.ts'
 import { idsIn, sideEffectOfCall } from '../../side-effects.ts'
 import type { FollowIds, ServiceMessage, ServiceMessageReader } from './service-message.ts'
 import { idsOrEntities } from './input-records.ts'
 import { NO_LINE } from '../../../simulator/api/observations/service.ts'
+import type { ServiceState } from '../service-state.ts'
 
 /** The database at the other end of a connection. */
 interface Wire {
@@ -50,7 +49,7 @@ export class StatementMessages implements ServiceMessageReader {
   private ids: number[] = []
   private found: ServiceMessage[] = []
 
-  constructor(wire: Wire, outside: Outside, isKnown: (id: number) => boolean, onError: (text: string) => void) {
+  constructor(wire: Wire, runState: ServiceState, isKnown: (id: number) => boolean, onError: (text: string) => void) {
     this.onError = onError
     this.wire = wire
     this.isKnown = isKnown
@@ -61,7 +60,7 @@ export class StatementMessages implements ServiceMessageReader {
     this.tap =
       wire.protocol === 'postgres'
         ? new ObservedStatements(env, own.line, own.number)
-        : STORE_TRIALS.in(outside).get(wire.peer)?.follow(own)
+        : runState.stores.get(wire.peer)?.follow(own)
   }
 
   request(bytes: Uint8Array): readonly ServiceMessage[] {

@@ -1,6 +1,4 @@
 /** Hands generated operations to one process of a service, through the function that its entry exports. */
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { GeneratedClients, Invocation, Invoke } from '../../../../workloads/user/operations/definition.ts'
 import { Performer } from '../../../../workloads/user/operations/perform.ts'
 import { recordOperation } from '../../../../workloads/user/scripts/script-context.ts'
@@ -10,43 +8,41 @@ import { Future } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
-import { SERIAL_INPUT } from '../../verdict/baseline/reference-runs.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
 import type { LoadedEntry } from '../runtime.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import type { ModuleContext } from './definition.ts'
+import type { HostContext } from '../service-state.ts'
 
-/** In such a run the operations begin only when the service has had time to finish all its other input. */
-export const DEFERS_OPERATIONS = new OutsideKey('defers-operations', () => false)
 const DEFERRED_US = msToUs(30_000)
 
 const HINT = 'write export default async function open(context) { ...; return async ({ f, value }) => { ... } }'
 
 export class ModuleClient {
   private readonly clients: GeneratedClients
-  private readonly context: ClientContext
+  private readonly context: HostContext
   private readonly calls: UserCalls
   private readonly points: ProcessPoints | undefined
   /** A reference run opens the client, which may start its consumers, but has no operations. */
   private readonly performer: Performer | undefined
 
-  constructor(clients: GeneratedClients, context: ClientContext, folder: string, points: ProcessPoints | undefined) {
+  constructor(clients: GeneratedClients, context: HostContext, folder: string, points: ProcessPoints | undefined) {
     this.clients = clients
     this.context = context
     this.calls = new UserCalls(context.env, context.edge, folder)
     this.points = points
-    this.performer = SERIAL_INPUT.in(context.outside) === undefined ? new Performer(clients, context) : undefined
+    this.performer = context.runState.given.serialInput === undefined ? new Performer(clients, context) : undefined
   }
 
   /** An error of the default export, such as a refused connection, ends the process like any uncaught error. */
   readonly open = async (entry: LoadedEntry): Promise<void> => {
-    const { env, stop, outside } = this.context
+    const { env, stop, runState } = this.context
     const { defaultExport } = entry
     if (typeof defaultExport !== 'function') return this.refuse(`is ${shownValue(defaultExport)}, not a function`)
     const invoke: unknown = await defaultExport(this.moduleContext)
     if (typeof invoke !== 'function') return this.refuse(`returned ${shownValue(invoke)}, not a function`)
     const start = (): void => entry.resume(() => this.perform(invoke as Invoke<Invocation>, entry))
-    if (DEFERS_OPERATIONS.in(outside)) stop.onSettled(() => env.timer(DEFERRED_US, start))
+    if (runState.given.defersOperations) stop.onSettled(() => env.timer(DEFERRED_US, start))
     else start()
   }
 

@@ -3,24 +3,18 @@
  * records, so they cannot tell the final state of a sink that operations write.
  */
 import type { Note } from '../../../../checkers/contract.ts'
-import type { ControlRuns } from '../../../../workloads/contract.ts'
-import { RECORDED_INVOCATIONS } from '../../../../workloads/user/scripts/run-checkers.ts'
 import { learnEndpoints } from '../../verdict/baseline/endpoints.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import { observeRun } from '../../verdict/observation/observe-run.ts'
-import { DEFERS_OPERATIONS } from './module-client.ts'
-
-export interface AdaptedCheck {
-  readonly definition: ResolvedService
-  readonly notes: readonly Note[]
-}
+import type { ServiceRuns } from '../../references/service-settings.ts'
+import type { AdaptedCheck } from '../../verdict/service-references.ts'
 
 /** Learns the sinks of operations from a run without faults in which they follow all other input. */
-export async function adaptDefaultCheck(definition: ResolvedService, runs: ControlRuns): Promise<AdaptedCheck> {
+export async function adaptDefaultCheck(definition: ResolvedService, runs: ServiceRuns): Promise<AdaptedCheck> {
   if (!definition.defaultCheck) return { definition, notes: [] }
-  const run = await runs.baseline(0, DEFERS_OPERATIONS.given(true))
-  const beganAt = run.history.find(({ index }) => RECORDED_INVOCATIONS.in(run.outside).has(index))?.time ?? Infinity
+  const run = await runs.baseline(0, { defersOperations: true })
+  const beganAt = run.history.find(({ index }) => run.recordedInvocations.has(index))?.time ?? Infinity
   const observed = observeRun(definition, run)
   const known = new Sinks(definition, { used: [], endpoints: learnEndpoints([observed]) })
   const writes = observed.writes.map(({ sink, time }) => ({ sink: known.endpointOf(sink), isEarly: time < beganAt }))

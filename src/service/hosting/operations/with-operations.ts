@@ -1,10 +1,7 @@
 /** Adds generated operations to the workload of a service: to its plans, its sweep and its verdict. */
 import fc from 'fast-check'
-import type { ControlRuns } from '../../../../workloads/contract.ts'
-import { POINT_SURVEY, PointSurvey } from '../../../../workloads/injection/point-survey.ts'
-import { optionalKey } from '../../../../workloads/outside.ts'
+import { PointSurvey } from '../../../../workloads/injection/point-survey.ts'
 import { singleInput, withReplaced } from '../../../../workloads/user/input/store-input.ts'
-import { checkCrashes, compareCrashes } from '../../../../workloads/user/operations/crashes.ts'
 import type { GeneratedClients } from '../../../../workloads/user/operations/definition.ts'
 import {
   describeOperation,
@@ -13,12 +10,12 @@ import {
   generateOperation,
   storedOperation,
 } from '../../../../workloads/user/operations/generate.ts'
-import { compareRecovery, recoveryVerdict } from '../../../../workloads/user/operations/recovery.ts'
 import { type GeneratedOperations, REMOTE_GENERATORS } from '../../../../workloads/user/remote.ts'
 import { needsClientEnds, trialCheckers } from '../../../../workloads/user/scripts/history-checkers.ts'
 import { withRecheck } from '../../../../workloads/user/scripts/recheck.ts'
-import { recordedStats, withoutRecorded } from '../../../../workloads/user/scripts/run-checkers.ts'
-import { compareResults, runUserCheckers } from '../../../../workloads/user/scripts/user-check.ts'
+import { withoutRecorded } from '../../../../workloads/user/scripts/run-checkers.ts'
+import { runUserCheckers } from '../../../../workloads/user/scripts/user-check.ts'
+import { withComparedResults } from '../../../../workloads/user/scripts/user-check.ts'
 import { type SurveyedPoints, withViews } from '../../../config/injection-point.ts'
 import { isModuleOperation, type WorkloadInput } from '../../../config/input.ts'
 import type { OperationDraft, PlanOperation, WorkloadDraft } from '../../../config/workload.ts'
@@ -26,36 +23,30 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
 import { sourceOf } from '../injection/input-steps.ts'
 import type { InputDefinition } from '../../definition/input/generate-entity.ts'
-import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { appliedConditions } from '../../verdict/accounting/applied-conditions.ts'
 import { hasOnlyOperations } from './definition.ts'
-import { type AdaptedCheck, adaptDefaultCheck } from './operation-sinks.ts'
-import {
-  type CheckedModule,
-  hasSucceeded,
-  mayNeverCommit,
-  NEVER_WORKS,
-  operationsVerdict,
-  USUALLY_COMMITS,
-} from './operations-verdict.ts'
+import { adaptDefaultCheck } from './operation-sinks.ts'
 import type { EntryWorkload, ModuleWorkload } from '../../../../workloads/kinds.ts'
+import type { ServiceTypes } from '../service-state.ts'
+import { type AdaptedCheck, WITHOUT_REFERENCES } from '../../verdict/service-references.ts'
+import type { ServiceRuns } from '../../references/service-settings.ts'
+import { suiteReferences } from '../../../../workloads/user/suite-references.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
+import { type CheckedModule, mayNeverCommit, operationsVerdict } from '../../verdict/operations-verdict.ts'
 
 interface Module extends CheckedModule, InputDefinition {
   readonly clients: GeneratedClients
   readonly hide: (name: string) => string
   /** The checks of the other input, for a definition that differs in its `sinks`. */
-  checksOf(definition: ResolvedService): Pick<EntryWorkload, 'compare' | 'check'>
+  checksOf(definition: ResolvedService): Pick<EntryWorkload<ServiceTypes>, 'compare' | 'check'>
 }
 
-const ADAPTED_CHECK = optionalKey<AdaptedCheck>('adapted-default-check')
-
-export function withOperations(workload: EntryWorkload, module: Module): ModuleWorkload {
+export function withOperations(workload: EntryWorkload<ServiceTypes>, module: Module): ModuleWorkload<ServiceTypes> {
   const { definition, clients, checksOf } = module
   const isAlone = hasOnlyOperations(definition)
   // These two depend on the definition alone, so every worker and every replay gets the same.
   let baseline: Awaited<ReturnType<typeof runBaseline>> | undefined
   let adapted: AdaptedCheck | undefined
-  const baselineOf = async (runs: ControlRuns) => (baseline ??= await runBaseline(module, runs))
+  const baselineOf = async (runs: ServiceRuns) => (baseline ??= await runBaseline(module, runs))
   const generated = REMOTE_GENERATORS.get(clients.generator) ?? operationsOf(module)
   return {
     ...workload,
@@ -72,35 +63,32 @@ export function withOperations(workload: EntryWorkload, module: Module): ModuleW
       const { survey } = await baselineOf(runs)
       return isAlone ? survey : joinedPoints(await workload.injectionPoints(runs), survey)
     },
-    async runUserCheck(history, outside) {
-      await workload.runUserCheck(history, outside)
-      await runUserCheckers(definition, history, outside)
-    },
+    runUserCheck: async (trial, runState) =>
+      runUserCheckers(definition, trial, await workload.runUserCheck(trial, runState)),
     async compare(trial, runs, stateCheck) {
-      if (NEVER_WORKS.set(trial.outside, !hasSucceeded(trial.outside) && !(await baselineOf(runs)).works)) return
-      await compareResults(trial, runs)
-      await compareRecovery(trial, runs)
-      await compareCrashes(trial, runs)
-      if (isAlone && mayNeverCommit(definition, trial))
-        USUALLY_COMMITS.set(trial.outside, (await baselineOf(runs)).hasCommits)
-      if (isAlone) return
-      ADAPTED_CHECK.set(trial.outside, (adapted ??= await adaptDefaultCheck(definition, runs)))
-      const history = withoutRecorded(trial.history, trial.outside)
-      await checksOf(adapted.definition).compare({ ...trial, history }, runs, stateCheck)
+      if (!trial.hasSucceeded && !(await baselineOf(runs)).works)
+        return { ...WITHOUT_REFERENCES, operations: { neverWorks: true } }
+      const ofSuite = await suiteReferences(trial, runs)
+      if (isAlone) {
+        const neverCommits = mayNeverCommit(definition, trial) && !(await baselineOf(runs)).hasCommits
+        return { ...WITHOUT_REFERENCES, operations: { ...ofSuite, neverCommits } }
+      }
+      adapted ??= await adaptDefaultCheck(definition, runs)
+      const ofInput = await checksOf(adapted.definition).compare(ofOtherInput(trial), runs, stateCheck)
+      return { ...ofInput, operations: { ...ofSuite, adapted } }
     },
     ...(isAlone && { repeatSerially: async () => {} }),
-    check(history, context, outside) {
-      const { definition: checked = definition, notes: ofSinks = [] } = ADAPTED_CHECK.in(outside) ?? {}
-      const ofInput = isAlone ? undefined : checksOf(checked).check(withoutRecorded(history, outside), context, outside)
-      const trial = { history, facts: context.facts, outside }
-      const crashes = checkCrashes(outside, workload.userCode, definition.limits?.crashes)
-      const result = operationsVerdict(module, context, trial, ofInput, crashes.findings)
-      const notes = [...(result.notes ?? []), ...ofSinks, ...crashes.notes, ...recoveryVerdict(outside).notes]
-      const met = appliedConditions(trial)
-      return { ...met, ...result, ...recordedStats(history, outside), ...(notes[0] && { notes }) }
+    check(record, references) {
+      const { operations = {} } = references ?? {}
+      const trial = withComparedResults(record, operations)
+      const checked = operations.adapted?.definition ?? definition
+      const ofInput = isAlone ? undefined : checksOf(checked).check(ofOtherInput(trial), references)
+      return operationsVerdict(module, trial, operations, ofInput)
     },
   }
 }
+
+const ofOtherInput = (trial: ServiceRecord): ServiceRecord => ({ ...trial, history: withoutRecorded(trial) })
 
 function withDrawn({ hosts }: GeneratedClients, draft: WorkloadDraft, drawn: readonly OperationDraft[]): WorkloadDraft {
   const firstId = draft.operations.reduce((last, { id }) => Math.max(last, id), 0) + 1
@@ -136,17 +124,17 @@ function inputOf(clients: GeneratedClients, own: GeneratedOperations, others: Wo
   }
 }
 
-async function runBaseline({ hide }: Module, runs: ControlRuns) {
+async function runBaseline({ hide }: Module, runs: ServiceRuns) {
   const passed = new PointSurvey()
-  const { outside } = await runs.baseline(0, POINT_SURVEY.given(passed))
+  const { traffic, hasSucceeded } = await runs.baseline(0, { pointSurvey: passed })
   const { points, commitsByTimer } = passed.result(hide, calls => {
     const endpoints = endpointsOf(calls)
     return name => withEndpoint(name, endpoints)
   })
   // Client libraries read the clock themselves, so a run cannot tell whether the user's code depends on it.
   const ofClients = withViews(points).map(point => ({ ...point, ofClient: { readsClock: true } }))
-  const hasCommits = TRAFFIC.in(outside)?.account.hasCommits === true
-  return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded(outside), hasCommits }
+  const hasCommits = traffic?.account.hasCommits === true
+  return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded, hasCommits }
 }
 
 /** The baseline of the other input has no operations. A name in the second survey ends with its source. */

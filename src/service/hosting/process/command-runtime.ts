@@ -3,7 +3,6 @@
  * recorded events of a real process (connections, bytes, calls, output) to the simulation. It only writes to the real
  * process and never reads from it, so a replay without that process gives the same events.
  */
-import { type Outside, OutsideKey } from '../../../../workloads/outside.ts'
 import { followClientIds } from '../../../backend/served/early-timeouts.ts'
 import { RunCredentials } from '../secrets/run-credentials.ts'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -16,13 +15,13 @@ import { noteGiven } from '../env-files.ts'
 import type { ServiceProcess, Surroundings } from '../runtime.ts'
 import type { CommandRuntime } from './contract.ts'
 import { DATABASES, type DatabaseName } from './databases.ts'
-import { type ProcessEvent, type RealHalf, type RecordedEvent, START_REAL } from './events.ts'
+import type { ProcessEvent, RealHalf, RecordedEvent } from './events.ts'
 import { isFromStoredRecording, originalCall } from './secrets/masked-call.ts'
 import type { Masks } from '../secrets/masks.ts'
-import { HAS_STORED_CALLS } from './secrets/missing-values.ts'
 import { projectSecrets } from '../secrets/project-secrets.ts'
 import { MAX_FETCH_WAIT_MS } from './server-settings.ts'
 import { refusalResponse } from '../dependencies/refusal-response.ts'
+import type { ServiceState } from '../service-state.ts'
 
 type EventOf<Kind> = Extract<ProcessEvent, { readonly kind: Kind }>
 
@@ -30,9 +29,6 @@ interface Pipe {
   push(bytes: Uint8Array): void
   close(): void
 }
-
-/** The latest process of each machine. */
-const PROCESSES = new OutsideKey('command-processes', () => new Map<string, CommandProcess>())
 
 const SHORT_FETCHES: Subscriber = {
   fetch({ request, amendRequest }) {
@@ -47,21 +43,20 @@ export function commandRuntime(definition: ServiceDefinition, home: string): Com
       const { masks } = projectSecrets(definition, home)
       noteGiven(Object.values(environment), folder)
       const process = new CommandProcess(surroundings, definition, masks)
-      PROCESSES.of(surroundings.trial as Outside).set(surroundings.env.node, process)
+      const { commandProcesses } = surroundings.trial as ServiceState
+      commandProcesses.set(surroundings.env.node, process)
       return process
     },
-    receive: (outside, host, event) =>
-      PROCESSES.in(outside)
-        .get(host)
-        ?.receive(event as RecordedEvent),
+    receive: (runState, host, event) => runState.commandProcesses.get(host)?.receive(event as RecordedEvent),
     currentLine: () => undefined,
     recentLine: () => undefined,
     ended() {},
   }
 }
 
-class CommandProcess implements ServiceProcess {
+export class CommandProcess implements ServiceProcess {
   private readonly surroundings: Surroundings
+  private readonly runState: ServiceState
   private readonly definition: ServiceDefinition
   private readonly masks: Masks
   private readonly real: RealHalf | undefined
@@ -71,12 +66,12 @@ class CommandProcess implements ServiceProcess {
   private requests = 0
 
   constructor(surroundings: Surroundings, definition: ServiceDefinition, masks: Masks) {
-    const outside = surroundings.trial as Outside
+    const runState = (this.runState = surroundings.trial as ServiceState)
     this.surroundings = surroundings
     this.definition = definition
     this.masks = masks
-    this.clientIds = followClientIds(outside, surroundings.env)
-    this.real = START_REAL.in(outside)?.(surroundings.env)
+    this.clientIds = followClientIds(runState.clientIds, surroundings.env)
+    this.real = runState.startReal?.(surroundings.env)
   }
 
   stop(signal: string): void {
@@ -198,8 +193,7 @@ class CommandProcess implements ServiceProcess {
     const bytes = Buffer.from(encoded, 'base64')
     const recorded = { method, url, headers, bytes, body: bytes.toString() }
     const request = status === undefined ? recorded : { ...recorded, original: originalCall(recorded, this.masks) }
-    if (status !== undefined && isFromStoredRecording(recorded))
-      HAS_STORED_CALLS.set(surroundings.trial as Outside, true)
+    if (status !== undefined && isFromStoredRecording(recorded)) this.runState.hasStoredCalls = true
     const fate = surroundings.calls?.(request)
     const error = fate?.error
     if (fate?.response !== undefined) return real?.respond(id, { ...refusalResponse(fate.response), isRefused: true })

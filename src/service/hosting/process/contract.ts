@@ -5,17 +5,17 @@
  * The simulation leads: a real process runs as long as its simulated process does, and is paused with it. Whatever the
  * real process does enters the simulation as a recorded input, so a replay gives the same events without it.
  */
-import type { Outside } from '../../../../workloads/outside.ts'
 import type { RefusedConnection, RefusedUser } from '../../../plan/sweep/sweep.ts'
 import type { Observer } from '../../../simulator/api/observation.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { PortProtocol } from '../../definition/definition.ts'
 import type { HttpRequest, ServiceRuntime } from '../runtime.ts'
+import type { ServiceState } from '../service-state.ts'
 
 /** The deterministic half, which also runs in a replay. */
 export interface CommandRuntime extends ServiceRuntime {
   /** Applies what `LiveSession#input` has recorded. It is called between two events of the simulation. */
-  receive(outside: Outside, host: string, event: Json): void
+  receive(runState: ServiceState, host: string, event: Json): void
 }
 
 /** A connection of a real process. */
@@ -70,10 +70,10 @@ export interface RealProcesses {
   /** Gets the observations of the simulation, such as those of pauses and of processes that end. */
   readonly observer: Observer
   /**
-   * Opens the ports, and leaves in `outside` what the runtime needs to start processes. Called before any starts.
+   * Opens the ports, and leaves in `runState` what the runtime needs to start processes. Called before any starts.
    * @param signal ends the copying of the project, after which no process starts
    */
-  open(outside: Outside, signal?: AbortSignal): Promise<void>
+  open(runState: ServiceState, signal?: AbortSignal): Promise<void>
   /** Called when virtual time has advanced, so that processes and ports can follow the state of the simulation. */
   turned(): void
   /** The last lines that the processes of this machine have written. */

@@ -2,8 +2,6 @@
  * Declares how a real process and its counterpart in the simulation communicate. What the real process does enters the
  * simulation as a recorded `ProcessEvent`, and the simulation acts on the real process through `RealHalf`.
  */
-import { optionalKey } from '../../../../workloads/outside.ts'
-import type { Env } from '../../../simulator/api/env.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
 import type { Credential } from '../secrets/http-credentials.ts'
 import type { OutsideAnswer } from '../runtime.ts'
@@ -47,6 +45,3 @@ export interface RealHalf {
   /** Sends a whole request of the trial to the process's HTTP server. */
   request(id: number, port: number, bytes: Uint8Array): void
 }
-
-/** Starts the real process for a simulated process. This key is not set in a replay. */
-export const START_REAL = optionalKey<(env: Env) => RealHalf>('start-real-process')

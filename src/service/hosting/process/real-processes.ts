@@ -3,7 +3,6 @@
  * and a folder, and starts a real process whenever the simulation starts the machine's simulated process.
  */
 import type { Socket } from 'node:net'
-import type { Outside } from '../../../../workloads/outside.ts'
 import { RunFiles, type WrittenFiles } from '../../../backend/processes/files/run-files.ts'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import { observeUnsupported } from '../../../backend/served/unsupported-protocols.ts'
@@ -20,7 +19,6 @@ import { Authority } from './certificates.ts'
 import { archiveFolder, ClassArchive } from './class-archive.ts'
 import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
 import { DATABASES } from './databases.ts'
-import { START_REAL } from './events.ts'
 import { Launch } from './launch.ts'
 import type { NetworkChoice } from './network/choose-network.ts'
 import { HostNetwork } from './network/host-network.ts'
@@ -31,6 +29,7 @@ import { Processes } from '../../../backend/processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
 import { projectPaths } from './project-paths.ts'
 import { projectSecrets } from '../secrets/project-secrets.ts'
+import type { ServiceState } from '../service-state.ts'
 
 export interface RealProcessesOptions {
   readonly definition: ServiceDefinition
@@ -94,7 +93,7 @@ class Instances implements RealProcesses {
     this.session = session
   }
 
-  async open(outside: Outside, signal?: AbortSignal): Promise<void> {
+  async open(runState: ServiceState, signal?: AbortSignal): Promise<void> {
     const { definition, programs, folder, network } = this.options
     const isIsolated = network.kind === 'isolated'
     try {
@@ -122,12 +121,12 @@ class Instances implements RealProcesses {
       await this.close()
       throw error
     }
-    START_REAL.set(outside, env => {
+    runState.startReal = env => {
       const instance = this.instances.get(env.node)!
       const process = (instance.process = new RealProcess(env, instance.machine, instance.process))
       if (this.isClosed || signal?.aborted === true) process.kill()
       return process
-    })
+    }
   }
 
   turned(): void {

@@ -3,7 +3,6 @@
  * them the trial's requests in turn.
  */
 import type { Env } from '../../../simulator/api/env.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import { isAccepted } from './http-messages.ts'
 
 export interface Listener {
@@ -18,9 +17,7 @@ export const API_ROUTE = 'api'
 /** All operations of an API at one program have one port, so the load balancer knows them by one route. */
 export const apiRouteOf = (program: string): string => `${API_ROUTE} ${program}`
 
-export const LOAD_BALANCER = new OutsideKey('service-load-balancer', () => new LoadBalancer())
-
-class LoadBalancer {
+export class LoadBalancer {
   /** For each program, all ports at which it has ever listened, in the order in which it opened them. */
   readonly ports = new Map<string, Set<number>>()
   private readonly listeners = new Set<Listener>()

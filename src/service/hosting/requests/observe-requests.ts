@@ -1,28 +1,27 @@
 /** Tells the load balancer where a process listens, and observes the requests of the trial that arrive there. */
-import type { ClientContext } from '../../../../workloads/contract.ts'
 import { pathBelow } from '../../../../workloads/user/scripts/user-place.ts'
 import type { ServiceRuntime, Surroundings } from '../runtime.ts'
 import { credentialsOfRun } from '../secrets/run-credentials.ts'
 import { MAX_BODY, shownBody } from '../shown-body.ts'
 import { shownHeaders } from '../shown-headers.ts'
-import { CALLER_HOST, RECOVERY_HOST, REPEATED_REQUESTS, SENT_REQUESTS } from './sent-requests.ts'
+import { CALLER_HOST, RECOVERY_HOST } from './sent-requests.ts'
 import { decodeResponse, isAccepted } from './http-messages.ts'
-import { LOAD_BALANCER } from './load-balancer.ts'
 import { shortened } from '../../../base/text/shortened.ts'
+import type { HostContext } from '../service-state.ts'
 
 export function observeRequests(
   runtime: ServiceRuntime,
-  { env, outside }: Pick<ClientContext, 'env' | 'outside'>,
+  { env, runState }: Pick<HostContext, 'env' | 'runState'>,
   { name, root }: { readonly name: string; readonly root: string },
   onRequest: (id: number) => void,
 ): Pick<Surroundings, 'listens' | 'followAccepted'> {
   return {
-    listens: port => LOAD_BALANCER.of(outside).add({ program: name, env, port }),
+    listens: port => runState.loadBalancer.add({ program: name, env, port }),
     followAccepted(connection) {
       // The new steps after a trial are only shown. They must not make a traced run differ from others.
       const isOfTrial = connection.peer === CALLER_HOST
       if (!isOfTrial && !(connection.peer === RECOVERY_HOST && env.isTraced)) return undefined
-      const request = SENT_REQUESTS.in(outside).get(connection.id) ?? REPEATED_REQUESTS.in(outside).get(connection.id)
+      const request = runState.sentRequests.get(connection.id) ?? runState.repeatedRequests.get(connection.id)
       if (request === undefined) return undefined
       const { id, method } = request
       // A query may hold a secret.
@@ -47,7 +46,7 @@ export function observeRequests(
           const response = pieces && decodeResponse(pieces)
           if (response === undefined) return
           const { status } = response
-          credentialsOfRun({ env, outside }).responds(response)
+          credentialsOfRun({ env, runState }).responds(response)
           pieces = undefined
           const line = env.isTraced ? runtime.recentLine() : undefined
           const source = line === undefined ? null : `${pathBelow(root, line.path)}:${line.line}`

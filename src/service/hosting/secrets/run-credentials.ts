@@ -3,30 +3,26 @@
  * injection points are masked only by the credentials of their own run, because those of the thread depend on its
  * earlier trials.
  */
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { POINT_SURVEY } from '../../../../workloads/injection/point-survey.ts'
-import { optionalKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { addCredential } from '../../../base/secrets/secrets.ts'
 import { Masks } from './masks.ts'
 import type { HttpRequest } from '../runtime.ts'
 import { type Credential, declaredIn, issuedBy, mayLogIn, type Message, presentedIn } from './http-credentials.ts'
-
-const RUN_CREDENTIALS = optionalKey<RunCredentials>('service-run-credentials')
+import type { HostContext, ServiceState } from '../service-state.ts'
 
 /** The credentials of a simulated run, or of the simulation beside real processes. */
-export function credentialsOfRun({ env, outside }: Pick<ClientContext, 'env' | 'outside'>): RunCredentials {
-  if (RUN_CREDENTIALS.in(outside) === undefined) {
-    const survey = POINT_SURVEY.in(outside)
+export function credentialsOfRun({ env, runState }: Pick<HostContext, 'env' | 'runState'>): RunCredentials {
+  if (runState.credentials === undefined) {
+    const survey = runState.given.pointSurvey
     // Later trials quote the baseline, which is the run with the survey.
-    RUN_CREDENTIALS.set(outside, new RunCredentials(env.isTraced || survey !== undefined))
-    if (survey !== undefined) survey.hideObtained = text => withoutObtained(text, outside)
+    runState.credentials = new RunCredentials(env.isTraced || survey !== undefined)
+    if (survey !== undefined) survey.hideObtained = text => withoutObtained(text, runState)
   }
-  return RUN_CREDENTIALS.in(outside)!
+  return runState.credentials
 }
 
 /** Masks the credentials that the logins of this run have returned, for the name of an injection point. */
-export const withoutObtained = (text: string, outside: ReadonlyOutside): string =>
-  RUN_CREDENTIALS.in(outside)?.ofLogins.hideAlike(text) ?? text
+export const withoutObtained = (text: string, runState: ServiceState): string =>
+  runState.credentials?.ofLogins.hideAlike(text) ?? text
 
 export class RunCredentials {
   private readonly isKept: boolean

@@ -22,11 +22,11 @@ import type { TappedExchange, Subscriber } from '../../../kafka/wire/tap/tap.ts'
 import { abortedIds, type AbortedTransaction, haveOverlap, lacksAbortMarker } from './aborted-records.ts'
 import { type NamedPartition, namedPartition } from '../../../kafka/wire/tap/log-names.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
-import type { Reader } from './consumer-account.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
 import { possibleIdsOf } from '../../side-effects.ts'
 import { dataIn } from './seen-records.ts'
+import type { Reader } from '../../record/account.ts'
 
 const REBALANCES: ReadonlySet<number> = new Set([ApiKey.JoinGroup, ApiKey.SyncGroup])
 

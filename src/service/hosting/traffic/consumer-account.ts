@@ -5,73 +5,21 @@
  */
 import type { Micros } from '../../../base/time.ts'
 import type { Env } from '../../../simulator/api/env.ts'
-
-/** One process of a program. */
-export interface Reader {
-  readonly program: string
-  readonly host: string
-  /** When it last sent a request to a broker. */
-  activeAt: Micros
-  readonly commits: Commit[]
-  /** By partition, the groups that have assigned it to the process. A fetch does not say for which group it is. */
-  readonly owners: Map<string, Set<string>>
-  /** By partition, the committed offset as the process last learned it. It is negative if the group has none. */
-  readonly known: Map<string, { readonly group: string; readonly offset: number }>
-  /** The partitions for which it has got no committed offset, and which it has not fetched since. */
-  readonly resetting: Set<string>
-  /** The latest reading of each partition. */
-  readonly readings: Map<string, Reading>
-  /** The latest line of the user's code for each `ConsumerCall` and name, if the runtime sees such calls. */
-  readonly sourceLocations: Map<`${ConsumerCall} ${string}`, string>
-}
-
-/** `subscribe` has the name of a topic that begins at its end. The others have the name of a group. */
-export type ConsumerCall = 'create' | 'subscribe' | 'commit'
-
-export interface Commit {
-  readonly group: string
-  readonly offsets: ReadonlyMap<string, number>
-  readonly time: Micros
-  readonly source: string | null
-  isStored: boolean
-}
-
-/** What a process reads of one partition, until its position jumps. */
-export interface Reading {
-  readonly reader: Reader
-  readonly partition: string
-  readonly group: string | undefined
-  readonly from: number
-  readonly beganAt: Micros
-  readonly isAtLogStart: boolean
-  /** The committed offset that the process knew at the start. Undefined if it had not asked. */
-  readonly committed: number | undefined
-  /** Set if the group had no offset. `lost` is the one that it had before. */
-  readonly reset: { readonly lost: LostOffset | undefined } | undefined
-  /** The offsets from which it has fetched, each with the first time. */
-  readonly positions: { readonly offset: number; readonly time: Micros }[]
-  /** Each entry has the offset after the records that a response has added. */
-  readonly deliveries: { readonly next: number; readonly time: Micros }[]
-  fetchedAt: Micros
-}
-
-export interface LostOffset {
-  readonly offset: number
-  readonly isOutOfRange: boolean
-}
-
-/** The offset after the records that the reading has got. */
-export const endOf = ({ deliveries, from }: Reading): number => deliveries.at(-1)?.next ?? from
+import {
+  type AccountRecord,
+  type Commit,
+  endOf,
+  type LostOffset,
+  type Reader,
+  type Reading,
+} from '../../record/account.ts'
 
 export class ConsumerAccount {
   private readonly now: () => Micros
   private readonly readers = new Map<Env, Reader>()
   private readonly byPartition = new Map<string, Reading[]>()
-  /** The processes that have joined each group, or have asked to commit for it. */
   private readonly members = new Map<string, Set<Reader>>()
-  /** By group and partition, the end of the log when the group first assigned the partition. */
   private readonly endsAtJoin = new Map<string, number>()
-  /** By group and partition, the processes to which the group has assigned it, in the order of the times. */
   private readonly assignments = new Map<string, { readonly reader: Reader; readonly time: Micros }[]>()
   /** By group and partition, the latest real offset that was stored or refused. kafkajs commits -1 to reset one. */
   private readonly lastOffsets = new Map<string, LostOffset>()
@@ -162,27 +110,13 @@ export class ConsumerAccount {
     }
   }
 
+  get record(): AccountRecord {
+    const { readings, byPartition, members, endsAtJoin, assignments, hasCommits, resets } = this
+    return { readings, byPartition, members, endsAtJoin, assignments, hasCommits, resets }
+  }
+
   get readings(): readonly Reading[] {
     return [...this.byPartition.values()].flat()
-  }
-
-  /** In the order of their beginnings. */
-  readingsOf(partition: string): readonly Reading[] {
-    return this.byPartition.get(partition) ?? []
-  }
-
-  membersOf(group: string | undefined): readonly Reader[] {
-    return [...((group !== undefined && this.members.get(group)) || [])]
-  }
-
-  /** Whether the group had given the partition of this reading to another process at that time. */
-  isReassigned({ reader, group, partition }: Reading, at: Micros): boolean {
-    const latest = this.assignments.get(`${group} ${partition}`)?.findLast(({ time }) => time <= at)
-    return latest !== undefined && latest.reader !== reader
-  }
-
-  endAtJoin({ group, partition }: Reading): number | undefined {
-    return this.endsAtJoin.get(`${group} ${partition}`)
   }
 
   /** Whether any process has asked to commit an offset. */
@@ -193,7 +127,7 @@ export class ConsumerAccount {
   /** For each program that has read the partition, the smallest offset that it has asked for. */
   beginningsOf(partition: string): readonly number[] {
     const first = new Map<string, number>()
-    for (const { reader, from } of this.readingsOf(partition))
+    for (const { reader, from } of this.byPartition.get(partition) ?? [])
       if (from >= 0 && from < (first.get(reader.program) ?? Infinity)) first.set(reader.program, from)
     return [...first.values()]
   }

@@ -1,11 +1,7 @@
 /** Declares the settings from which `ServiceTraffic` decides how long a trial waits for its services to finish. */
 import type { Feed } from './loaded-topics.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { Deployment } from '../../../config/workload.ts'
 import type { LateWorkOptions } from './late-work.ts'
-
-/** Whether the services get `LONG_QUIET_US` for work that comes late. */
-export const WAITS_LONG = new OutsideKey('service-waits-long', () => false)
 
 /** What the plan and the definition say about the services. */
 export interface Expectations extends LateWorkOptions {

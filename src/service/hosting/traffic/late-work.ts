@@ -6,7 +6,7 @@
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { ByteTap } from '../runtime.ts'
 import { idsIn } from '../../side-effects.ts'
-import type { RowWrite } from '../row-writes.ts'
+import type { RowWrite } from '../../record/writes.ts'
 
 /** This period without activity is longer than clients wait between two attempts. */
 export const QUIET_US = msToUs(8_000)

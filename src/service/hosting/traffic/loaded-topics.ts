@@ -6,7 +6,6 @@
  * not so for a feed that has got further records, as it does if another program follows it.
  */
 import type { LogEnd } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { batchPositions, lastOffsetOf } from '../../../kafka/protocol/records/record-batch.ts'
@@ -15,19 +14,12 @@ import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { BrokerConnection } from './broker-connection.ts'
 import type { LogShapes } from './log-shapes.ts'
+import type { ReadTopic } from '../../record/traffic-record.ts'
 
 /** A consumer that works fetches each of its partitions more often than this. */
 const FETCH_WITHIN_US = msToUs(6_000)
 /** The timestamp with which ListOffsets asks for the end of a log. */
 const LATEST = -1
-
-export interface ReadTopic {
-  readonly program: string
-  readonly topic: string
-}
-
-/** In this run, these programs must not leave these topics. */
-export const MUST_FOLLOW = new OutsideKey<readonly ReadTopic[]>('service-must-follow', () => [])
 
 export interface Feed {
   readonly name: string

@@ -2,11 +2,10 @@
  * Tracks where each partition begins, and which of its fetched offsets give a consumer no record: transaction markers,
  * aborted records and gaps. A trial needs this to see that a consumer has caught up although such offsets remain.
  */
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { LOG_STARTS } from '../../../../workloads/outside.ts'
 import { batchPositions, batchSizeOf, nextOffsetOf } from '../../../kafka/protocol/records/record-batch.ts'
 import { abortedBatches, type AbortedTransaction } from './aborted-records.ts'
 import { dataIn } from './seen-records.ts'
+import type { HostContext } from '../service-state.ts'
 
 /** All methods name a partition as `topic-partition`. */
 export class LogShapes {
@@ -15,10 +14,10 @@ export class LogShapes {
   private readonly starts: ReadonlyMap<string, number>
   private readonly gaps = new Map<string, Set<number>>()
 
-  constructor({ facts, outside }: Pick<ClientContext, 'facts' | 'outside'>) {
+  constructor({ facts, runState }: Pick<HostContext, 'facts' | 'runState'>) {
     const { transactionMarkers, offsetGaps, abortedRecords } = facts.conditions
     this.hasGaps = (transactionMarkers ?? offsetGaps ?? abortedRecords) !== undefined
-    this.starts = LOG_STARTS.in(outside)
+    this.starts = runState.logStarts
   }
 
   readonly startOf = (partition: string): number => this.starts.get(partition) ?? 0

@@ -5,10 +5,6 @@
 import { decodeSubscription } from '../../../kafka/protocol/consumer-protocol.ts'
 import { unlessMalformed } from '../../../kafka/wire/tap/decode.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
-import { optionalKey } from '../../../../workloads/outside.ts'
-
-/** If the caller of a run sets this key, the run fills in the sets. */
-export const REQUESTED_TOPICS = optionalKey<RequestedTopics>('service-requested-topics')
 
 /** This is plain data and not a class, because the config file may have loaded this package a second time. */
 export interface RequestedTopics {

@@ -4,23 +4,13 @@
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { Env } from '../../../simulator/api/env.ts'
+import type { Livelock } from '../../record/traffic-record.ts'
 
 /** No fault makes a process fetch records that it has itself committed this many times in a row. */
 const MAX_ROUNDS_BEHIND_COMMIT = 50
 /** Other loops may be retries, so they count only after the faults have ended, and must reach both of these limits. */
 const MAX_ROUNDS = 200
 const MAX_LOOP_US = msToUs(10_000)
-
-/** One process reads the same records again and again. */
-export interface Livelock {
-  readonly host: string
-  /** `topic-partition` */
-  readonly partition: string
-  readonly offset: number
-  readonly rounds: number
-  /** The offset that the process has committed, if it is greater than `offset`. */
-  readonly committed: number | null
-}
 
 interface Reading {
   readonly offset: number

@@ -13,25 +13,25 @@ import { type Micros, msToUs } from '../../../base/time.ts'
 import type { FetchOffsets } from '../../../kafka/wire/tap/fetch-sessions.ts'
 import { LogNames } from '../../../kafka/wire/tap/log-names.ts'
 import { ConnectionTap } from '../../../kafka/wire/tap/tap.ts'
-import type { ClientContext, LogEnd } from '../../../../workloads/contract.ts'
-import { CLIENT_SETTINGS, type ClientSettings } from '../../../../workloads/user/scripts/client-settings.ts'
+import type { LogEnd } from '../../../../workloads/contract.ts'
+import type { ClientSettings } from '../../../../workloads/user/scripts/client-settings.ts'
 import { BrokerConnection, positionsOf } from './broker-connection.ts'
 import type { Sight } from './client-libraries.ts'
 import { Blockages, type UnreadPartition } from './client-stalls.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import { KeylessRetries } from './keyless-retries.ts'
 import { LATE_WORK_MS, LateWork, LONG_QUIET_US, QUIET_US } from './late-work.ts'
-import { type Livelock, Rereads } from './rereads.ts'
+import { Rereads } from './rereads.ts'
 import { SeenRecords } from './seen-records.ts'
 import { noteSettings } from './wire-settings.ts'
-import { optionalKey } from '../../../../workloads/outside.ts'
-import { type OperationLog, OPERATIONS } from '../operation-log.ts'
-import { type Expectations, WAITS_LONG } from './expectations.ts'
+import type { OperationLog } from '../operation-log.ts'
+import type { Expectations } from './expectations.ts'
 import { topicLookup } from '../../../../workloads/injection/topic-lookup.ts'
-import { LoadedTopics, MUST_FOLLOW } from './loaded-topics.ts'
+import { LoadedTopics } from './loaded-topics.ts'
 import { ConsumerAccount } from './consumer-account.ts'
 import { LogShapes } from './log-shapes.ts'
-import { ROW_WRITES } from '../row-writes.ts'
+import type { Livelock } from '../../record/traffic-record.ts'
+import type { HostContext } from '../service-state.ts'
 
 /** Replaces `QUIET_US` while a fetched record is uncommitted, because its handler may be waiting for a 30 s timeout. */
 const UNCOMMITTED_QUIET_US = msToUs(32_000)
@@ -43,10 +43,7 @@ const OWN_WORK_US = msToUs(45_000)
 const SLOW_WORK_US = msToUs(130_000)
 const EXTENSION_US = msToUs(5_000)
 
-type Context = Pick<ClientContext, 'facts' | 'outside' | 'logEnds'>
-
-/** Undefined when no service has started. */
-export const TRAFFIC = optionalKey<ServiceTraffic>('service-traffic')
+type Context = Pick<HostContext, 'facts' | 'runState' | 'logEnds'>
 
 /** Combines what is seen on all connections of the services of one trial. */
 export class ServiceTraffic {
@@ -102,10 +99,10 @@ export class ServiceTraffic {
   /** The committed offsets, by group and log. */
   private readonly committed = new Map<string, Map<string, number>>()
 
-  constructor({ facts, outside, logEnds: ends }: Context, now: () => Micros, expected: Expectations) {
-    this.shapes = new LogShapes({ facts, outside })
-    this.operations = OPERATIONS.of(outside)
-    this.settings = CLIENT_SETTINGS.of(outside)
+  constructor({ facts, runState, logEnds: ends }: Context, now: () => Micros, expected: Expectations) {
+    this.shapes = new LogShapes({ facts, runState })
+    this.operations = runState.operationLog
+    this.settings = runState.clientSettings
     this.ends = ends
     this.now = now
     this.account = new ConsumerAccount(now)
@@ -116,21 +113,21 @@ export class ServiceTraffic {
     this.waitsLong = expected.waitsLong
     this.checksOnlyCalls = expected.checksOnlyCalls === true
     this.groups = deployment && new GroupOffsets(deployment, topics.nameOf, this.shapes.startOf, expected)
-    const limits = { feeds: expected.feeds, mustFollow: MUST_FOLLOW.in(outside) }
+    const limits = { feeds: expected.feeds, mustFollow: runState.given.mustFollow ?? [] }
     this.loadedTopics = facts.isSimulatedService ? new LoadedTopics(now, this.shapes, ends, limits) : undefined
     // Only under conditions may a worker need minutes to move its rows.
-    const rows = Object.keys(facts.conditions).length > 0 ? ROW_WRITES.of(outside) : undefined
+    const rows = Object.keys(facts.conditions).length > 0 ? runState.rowWrites : undefined
     const waitsForTimers = facts.isSimulatedService === true
     this.lateWork = deployment && new LateWork(now, { ...expected, rows, waitsForTimers }, id => this.rereads.wrote(id))
   }
 
-  /** Returns the instance that all services of a trial share. It is in `outside`, which outlives their processes. */
+  /** Returns the instance that all services of a trial share. It outlives their processes. */
   static of(context: Context, now: () => Micros, expected: Expectations): ServiceTraffic {
-    const { facts, outside } = context
-    const known = TRAFFIC.in(outside)
+    const { facts, runState } = context
+    const known = runState.traffic
     if (known !== undefined) return known
-    const waitsLong = expected.waitsLong || WAITS_LONG.in(outside) || facts.isOnlyRun === true
-    return TRAFFIC.set(outside, new ServiceTraffic(context, now, { ...expected, waitsLong }))!
+    const waitsLong = expected.waitsLong || runState.given.waitsLong || facts.isOnlyRun === true
+    return (runState.traffic = new ServiceTraffic(context, now, { ...expected, waitsLong }))
   }
 
   /** Follows a connection from this program to a broker. `env` belongs to the program's process. */

@@ -1,12 +1,11 @@
 /** Decides by how much the conditions `jitter` and `latency` delay the calls and statements of a service. */
 import { below } from '../../../base/random.ts'
 import { type Micros, msToUs, usToMs } from '../../../base/time.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { OutsideKey, REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
 import type { Address, Delays } from '../runtime.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { POSTGRES_HOST } from '../../databases/postgres-host.ts'
 import { STORE_NAMES } from '../../definition/stores.ts'
+import type { HostContext } from '../service-state.ts'
 
 const DATABASES: readonly string[] = [POSTGRES_HOST, ...STORE_NAMES]
 /** The trial is extended for at most this many slow responses per operation, because a poller never stops calling. */
@@ -14,7 +13,7 @@ const MAX_RESPONSES = 30
 /** Two abandoned waits within this fraction of each other show a timeout. A single one may be a process stopping. */
 const SAME_WAIT = 0.1
 
-class SlowCalls {
+export class SlowCalls {
   /** By host, the timeout of the service that the latency stays below. */
   readonly timeouts = new Map<string, Micros>()
   /** By host, the latest call that the service gave up. */
@@ -23,14 +22,12 @@ class SlowCalls {
   awaited = 0
 }
 
-const SLOW_CALLS = new OutsideKey('service-slow-calls', () => new SlowCalls())
-
 /**
  * @param boundMs the latency that the service must survive, whatever its timeouts are
  * @returns undefined if the trial has neither condition, or the target is a broker or a program of the service
  */
 export function addedLatency(
-  { env, facts, outside, stop, allOperations }: ClientContext,
+  { env, facts, runState, stop, allOperations }: HostContext,
   traffic: ServiceTraffic,
   { name, target }: { readonly name: string; readonly target: Address | undefined },
   boundMs: number,
@@ -38,7 +35,7 @@ export function addedLatency(
   const { jitter = 0, latency = 0 } = facts.conditions
   const host = target?.host ?? name
   if (jitter + latency === 0 || (target !== undefined && !DATABASES.includes(host))) return undefined
-  const calls = SLOW_CALLS.of(outside)
+  const calls = runState.slowCalls
   // Migrations at the start would outlast the faults of the trial.
   const isAtWork = (): boolean => traffic.reads > 0 || traffic.lateWork?.firstFetchAt !== undefined
   const jitterUs = (): Micros =>
@@ -54,8 +51,8 @@ export function addedLatency(
     responseUs() {
       if (!isAtWork()) return 0
       const mostUs = Math.max(msToUs(boundMs), Math.floor((calls.timeouts.get(host) ?? Infinity) / 2))
-      if (mostUs < msToUs(REDUCED_CONDITIONS.in(outside).latency ?? latency))
-        REDUCED_CONDITIONS.of(outside).latency = usToMs(mostUs)
+      if (mostUs < msToUs(runState.reducedConditions.latency ?? latency))
+        runState.reducedConditions.latency = usToMs(mostUs)
       const us = Math.min(msToUs(latency), mostUs) + jitterUs()
       if (stop.isSettled) awaitResponse(us)
       return us

@@ -6,8 +6,7 @@ import { callsIn, type FinalRound, type RecordedCall } from '../../../../checker
 import { whyFinalReadsFail } from '../../../../checkers/consistency/check-calls.ts'
 import { openItemReads } from '../../../../checkers/consistency/created-items.ts'
 import { waitUntil } from '../../../../workloads/clients/client-script.ts'
-import type { ClientContext, ClientRecorder } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
+import type { ClientRecorder } from '../../../../workloads/contract.ts'
 import { all, type Future, spawned, type Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Json, Operation, OperationType } from '../../../history/operation.ts'
@@ -15,14 +14,12 @@ import type { ApiInvocation } from '../api/definition.ts'
 import { storedCall } from '../api/draw-calls.ts'
 import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, type ServiceApi } from '../api/service-api.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { TRIAL_FEEDS } from '../../definition/feeds/trial-feeds.ts'
-import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { apiRouteOf, type Listener } from '../requests/load-balancer.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import { Caller } from './caller.ts'
-import { EXPERIMENT_STATE } from './experiment-state.ts'
 import { IssuedCredentials } from '../api/issued-credentials.ts'
 import { copyOf, type CreatedItem, ItemAddresses } from '../api/item-addresses.ts'
-import { SKIPPED_CALLS } from '../../verdict/api-verdict.ts'
+import type { HostContext } from '../service-state.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
 /** The pause before the final reads. If they raced with the end of a fault, shrinking could swap a failure for them. */
@@ -30,17 +27,17 @@ const SETTLE_US = msToUs(1_000)
 const ROUND_PAUSE_US = { first: msToUs(100), last: msToUs(5_000) }
 
 /** What the callers remember. It outlives their machine, which a fault may crash. */
-const CALLERS = new OutsideKey('service-api-callers', () => ({
-  sessions: new Map<number, ApiInvocation['session']>(),
-  shared: {} as ApiInvocation['shared'],
+export class CallerMemory {
+  readonly sessions = new Map<number, ApiInvocation['session']>()
+  readonly shared: ApiInvocation['shared'] = {}
   /** A copy of the callers' part of the history, because a client cannot read the history itself. */
-  history: [] as Operation[],
-  lastListeners: new Map<string, Listener | undefined>(),
-  credentials: new IssuedCredentials(),
-  items: new ItemAddresses(),
-  rounds: 0,
-  finalReads: 0,
-}))
+  readonly history: Operation[] = []
+  readonly lastListeners = new Map<string, Listener | undefined>()
+  readonly credentials = new IssuedCredentials()
+  readonly items = new ItemAddresses()
+  rounds = 0
+  finalReads = 0
+}
 
 type PlannedCall = Omit<RecordedCall, 'host'> & {
   readonly id: number
@@ -49,27 +46,27 @@ type PlannedCall = Omit<RecordedCall, 'host'> & {
 }
 
 export class ApiCallers {
-  private readonly context: ClientContext
+  private readonly context: HostContext
   private readonly definition: ResolvedService
   private readonly api: ServiceApi
   private readonly caller: Caller
-  private readonly state: ReturnType<typeof CALLERS.of>
+  private readonly state: CallerMemory
 
-  constructor(context: ClientContext, definition: ResolvedService) {
+  constructor(context: HostContext, definition: ResolvedService) {
     this.context = context
     this.definition = definition
     this.api = apiOf(definition)!
-    this.state = CALLERS.of(context.outside)
+    this.state = context.runState.apiCallers
     this.caller = new Caller({ ...context, recorder: withCopy(context.recorder, this.state.history) }, definition)
   }
 
   *run(): Task<void> {
-    const { env, outside, isAsked, stop } = this.context
+    const { env, runState, isAsked, stop } = this.context
     // The runner of real processes asks for final reads after each experiment, before the next one can repair a key.
     if (isAsked !== undefined)
       env.spawn(
         'final reads',
-        EXPERIMENT_STATE.of(outside).serveFinalReads(() => this.finalReads()),
+        runState.experiments.serveFinalReads(() => this.finalReads()),
       )
     yield* this.plannedCalls()
     yield* stop.wait()
@@ -124,10 +121,10 @@ export class ApiCallers {
    */
   private *finalReads(): Task<boolean> {
     const { api, state } = this
-    const { env, orchestrator, facts, outside } = this.context
+    const { env, orchestrator, facts, runState } = this.context
     if (api.finalReads.length === 0 || state.history.length === 0) return true
     const dueAt = env.now() + msToUs(api.convergesWithinMs)
-    const readsItems = facts.isSimulatedService || EXPERIMENT_STATE.in(outside).readsItems
+    const readsItems = facts.isSimulatedService || runState.experiments.readsItems
     let items = readsItems ? state.items.older(api, state.shared) : []
     for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
       const targets = api.finalReads.map(f => ({ f, ...this.instancesFor(f) }))
@@ -179,9 +176,9 @@ export class ApiCallers {
   }
 
   private instancesFor(f: string): { readonly listening: number; readonly absent: readonly string[] } {
-    const { outside, allOperations, orchestrator } = this.context
+    const { runState, allOperations, orchestrator } = this.context
     const { service, port } = this.api.targetOf(f)
-    const up = LOAD_BALANCER.of(outside).up(service, apiRouteOf(service), port)
+    const up = runState.loadBalancer.up(service, apiRouteOf(service), port)
     const hosts = allOperations.flatMap(one => (one.f === 'run' && one.script === service ? one.client : []))
     const absent = hosts.filter(host => orchestrator.isServing(host) && !up.some(({ env }) => env.node === host))
     return { listening: up.length, absent }
@@ -209,7 +206,7 @@ export class ApiCallers {
       completionOf: got => {
         let completion = { type: 'info' } as ReturnType<ServiceApi['completionOf']>
         const complete = () => (completion = api.completionOf(f, call, got))
-        TRIAL_FEEDS.in(this.context.outside)!.guarded(() =>
+        this.context.runState.feeds!.guarded(() =>
           f !== 'read' && api.readsItems ? state.items.watch(api, call, complete) : complete(),
         )
         if (completion.type !== 'ok' || typeof got === 'string') return completion
@@ -220,10 +217,10 @@ export class ApiCallers {
   }
 
   private skip(id: number, f: string): void {
-    const { outside, isAsked } = this.context
-    SKIPPED_CALLS.of(outside).add(f)
+    const { runState, isAsked } = this.context
+    runState.skippedCalls.add(f)
     // The runner of real processes waits for the outcome of each call.
-    if (isAsked !== undefined) EXPERIMENT_STATE.of(outside).requestOutcomes.set(id, 'failed')
+    if (isAsked !== undefined) runState.experiments.requestOutcomes.set(id, 'failed')
   }
 
   private choose(listeners: readonly Listener[], caller: number, instance: number): Listener | undefined {

@@ -6,17 +6,15 @@ import { Future, type Task } from '../../../base/task.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { decodeUtf8 } from '../../../base/text/utf8.ts'
 import type { PlanOperation } from '../../../config/workload.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
 import { exchange, NO_LISTENER, type Outcome } from '../requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../requests/http-messages.ts'
-import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
-import { REPEATED_REQUESTS, SENT_REQUESTS } from '../requests/sent-requests.ts'
+import { apiRouteOf, type Listener } from '../requests/load-balancer.ts'
 import { credentialsOfRun } from '../secrets/run-credentials.ts'
 import { FIRST_ID } from '../../side-effects.ts'
-import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { Json } from '../../../history/operation.ts'
+import type { HostContext } from '../service-state.ts'
 
 /** How long to wait for a listener. A service may first join its group, which may wait 30 s for a killed member. */
 const MAX_WAIT_US = msToUs(75_000)
@@ -42,12 +40,12 @@ const byHost = (a: Listener, b: Listener): number => (a.env.node < b.env.node ? 
 export class Caller {
   /** By the id of each operation that bypasses the load balancer, the index of its instance. */
   readonly instances = new Map<number, number>()
-  private readonly context: ClientContext
+  private readonly context: HostContext
   private readonly definition: ResolvedService
   /** Routes for which the caller has waited in vain. It does not wait for them again. */
   private readonly absent = new Set<string>()
 
-  constructor(context: ClientContext, definition: ResolvedService) {
+  constructor(context: HostContext, definition: ResolvedService) {
     this.context = context
     this.definition = definition
   }
@@ -59,9 +57,9 @@ export class Caller {
     makeMessage: () => RequestMessage,
     call?: CallOptions,
   ): Task<Future<Outcome> | undefined> {
-    const { env, outside, recorder } = this.context
-    const balancer = LOAD_BALANCER.of(outside)
-    const sent = SENT_REQUESTS.of(outside)
+    const { env, runState, recorder } = this.context
+    const balancer = runState.loadBalancer
+    const sent = runState.sentRequests
     const { route } = operation
     const balanced = call === undefined ? route : apiRouteOf(service)
     const listeners = yield* this.listeners(service, balanced, port)
@@ -85,10 +83,10 @@ export class Caller {
     sent.set(connection, { ...request, response: undefined, error: 'the caller ended' })
     const outcome = this.withRepeat(first, operation.repeatsAfterUs, () => {
       const second = exchange(env, balancer.next(service, route, port) ?? listener, message)
-      REPEATED_REQUESTS.of(outside).set(second.connection, sent.get(connection)!)
+      runState.repeatedRequests.set(second.connection, sent.get(connection)!)
       return second.outcome
     })
-    const traffic = TRAFFIC.in(outside)
+    const { traffic } = runState
     if (checked !== false) traffic?.lateWork?.fetched([id])
     outcome.onSettled(() => {
       const result = outcome.result()
@@ -113,8 +111,8 @@ export class Caller {
 
   /** Waits until an instance listens. @returns none if that takes too long */
   *listeners(service: string, route: string, port: number | undefined): Task<readonly Listener[]> {
-    const { env, outside, settleUs } = this.context
-    const up = () => LOAD_BALANCER.of(outside).up(service, route, port)
+    const { env, runState, settleUs } = this.context
+    const up = () => runState.loadBalancer.up(service, route, port)
     const deadline = env.now() + (this.absent.has(route) ? 0 : Math.min(MAX_WAIT_US, settleUs / 2))
     while (up().length === 0 && env.now() < deadline) yield* env.sleep(LOOK_EVERY_US).wait()
     if (up().length === 0) this.absent.add(route)

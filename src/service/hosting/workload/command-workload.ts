@@ -4,14 +4,7 @@
  * experiment runner decides when records are sent and when the processes stop. If the definition omits its feeds (input
  * topics), they are learned from the run.
  */
-import type { ClientContext, PlanFacts } from '../../../../workloads/contract.ts'
-import {
-  LATE_TOPICS_DUE,
-  optionalKey,
-  type Outside,
-  OutsideKey,
-  type ReadonlyOutside,
-} from '../../../../workloads/outside.ts'
+import type { PlanFacts } from '../../../../workloads/contract.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { ServiceFacts } from '../../../config/conditions.ts'
 import type { GivenCluster } from '../../../config/given-settings.ts'
@@ -19,26 +12,24 @@ import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '.
 import type { Env } from '../../../simulator/api/env.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { CommandRuntime } from '../process/contract.ts'
-import { watchMissingValues, withMissingValues } from '../process/secrets/missing-values.ts'
 import { POSTGRES_HOST, receiveFromPostgres } from '../../databases/postgres-host.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Program } from '../../definition/programs.ts'
 import { lateTopicsOf } from '../../definition/feeds/options.ts'
-import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { FIRST_ID } from '../../side-effects.ts'
-import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST, type ExperimentState } from './experiment-state.ts'
+import { type ExperimentEvent, type ExperimentState, RUNNER_HOST } from './experiment-state.ts'
 import type { InputDefinition } from '../../definition/input/generate-entity.ts'
 import type { VariedService } from '../../definition/variants/varied-service.ts'
 import { CLEAN_EXIT } from '../../../base/exit-reason.ts'
-import { REAL_TIME_END } from '../../verdict/observation/observation.ts'
-import { COMPARISON, readComparison } from '../../verdict/comparison.ts'
-import { REJECTS_LARGE } from '../../verdict/exemptions/large-records.ts'
+import { readComparison } from '../../verdict/comparison.ts'
 import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
 import type { Setup } from './setup.ts'
 import { reasonIn } from '../../../../checkers/verdict.ts'
 import { feedIndexOf } from '../../../config/input.ts'
 import type { CommandWorkload, ServiceMembers } from '../../../../workloads/kinds.ts'
+import type { HostContext, ServiceState, ServiceTypes } from '../service-state.ts'
+import { WITHOUT_REFERENCES } from '../../verdict/service-references.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 /** What the experiment runner needs to know about the service to make its plans. */
 export interface CommandService extends InputDefinition {
@@ -54,10 +45,6 @@ export interface CommandService extends InputDefinition {
 
 export const commandOf = (workload: CommandWorkload): CommandService => workload.command as CommandService
 
-/** The definition, completed with the topics that the service has read in this trial. */
-export const LEARNED = optionalKey<ResolvedService>('service-learned-definition')
-/** The latest process of each host. */
-const PROCESSES = new OutsideKey('service-command-processes', () => new Map<string, Env>())
 /**
  * The first id for cuts, which are the faults that the experiment runner injects itself, such as connection resets. The
  * faults of the nemesis have lower ids, so the two never collide.
@@ -68,11 +55,11 @@ const FIRST_CUT = 10_000
 export function commandWorkload(
   service: Omit<CommandService, 'factsOf'>,
   runtime: CommandRuntime,
-  workloadOf: (definition: ResolvedService) => ServiceMembers,
-): CommandWorkload {
+  workloadOf: (definition: ResolvedService) => ServiceMembers<ServiceTypes>,
+): CommandWorkload<ServiceTypes> {
   const { definition } = service
   const usual = workloadOf(definition)
-  const learned = (outside: ReadonlyOutside): ResolvedService => LEARNED.in(outside) ?? definition
+  const learned = (runState: ServiceState): ResolvedService => runState.learnedDefinition ?? definition
   // The condition `lateTopics` creates the input topics late. A process may exit until then, and must be restarted.
   const hasLateFeeds = ({ conditions }: PlanFacts): boolean =>
     conditions.lateTopics !== undefined && lateTopicsOf(definition).length === 0
@@ -88,41 +75,48 @@ export function commandWorkload(
       )
     },
     client(context) {
-      const { env, outside, allOperations } = context
-      const state = EXPERIMENT_STATE.of(outside)
-      if (LEARNED.in(outside) === undefined) LEARNED.set(outside, withFeeds(definition, allOperations))
+      const { env, runState, allOperations } = context
+      const state = runState.experiments
+      if (runState.learnedDefinition === undefined) runState.learnedDefinition = withFeeds(definition, allOperations)
       if (service.varied !== undefined) state.feedsInOrderOf(allOperations.map(({ id }) => FIRST_ID + id))
-      PROCESSES.of(outside).set(env.node, env)
-      return workloadOf(learned(outside)).client(inExperiments(context, state))
+      runState.processes.set(env.node, env)
+      return workloadOf(learned(runState)).client(inExperiments(context, state))
     },
-    receive(host, event, outside) {
-      if (host === RUNNER_HOST) apply(event as ExperimentEvent, outside)
-      else if (host === POSTGRES_HOST) receiveFromPostgres(outside, event)
-      else runtime.receive(outside, host, event as Json)
+    receive(host, event, runState) {
+      if (host === RUNNER_HOST) apply(event as ExperimentEvent, runState)
+      else if (host === POSTGRES_HOST) receiveFromPostgres(runState, event)
+      else runtime.receive(runState, host, event as Json)
     },
     restartsAfter: end =>
-      !EXPERIMENT_STATE.in(end.outside).stop.isSettled &&
+      !end.runState.experiments.stop.isSettled &&
       // A process that exits whenever it is idle has not failed to start, so it is restarted as during faults.
       usual.restartsAfter(end.reason === CLEAN_EXIT || hasLateFeeds(end.facts) ? { ...end, faults: 'active' } : end),
     drain(context) {
-      const { outside } = context
-      const { faultFree, uncommitted, unknownReason, stall, commitWait } = EXPERIMENT_STATE.in(outside)
-      REAL_TIME_END.set(outside, { faultFree, uncommitted, unknownReason, stall, commitWait })
-      return workloadOf(learned(outside)).drain(context)
+      const { runState } = context
+      const { faultFree, uncommitted, unknownReason, stall, commitWait } = runState.experiments
+      runState.realTimeEnd = { faultFree, uncommitted, unknownReason, stall, commitWait }
+      return workloadOf(learned(runState)).drain(context)
     },
-    runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck(history, outside)),
-    check(history, context, outside) {
-      const faultFreeUntil = Math.min(context.faultFreeUntil ?? 0, EXPERIMENT_STATE.in(outside).firstCutAt)
-      return withMissingValues(
-        workloadOf(learned(outside)).check(history, { ...context, faultFreeUntil }, outside),
-        outside,
-      )
+    record(ended, runState) {
+      const { firstCutAt, comparison, rejectsLarge } = runState.experiments
+      const faultFreeUntil = Math.min(ended.cluster.faultFreeUntil ?? 0, firstCutAt)
+      return {
+        ...usual.record({ ...ended, cluster: { ...ended.cluster, faultFreeUntil } }, runState),
+        storedReferences: { comparison, rejectsLarge },
+        learnedFeeds: definition.feeds.length > 0 ? undefined : learned(runState).feeds,
+      }
     },
+    compare: async trial => ({ ...WITHOUT_REFERENCES, ...trial.storedReferences }),
+    check: (trial, references) => workloadOf(learnedIn(trial, definition)).check(trial, references),
   }
 }
 
+/** Returns the definition, completed with the topics that the service has read in this run. */
+export const learnedIn = ({ learnedFeeds: feeds }: ServiceRecord, definition: ResolvedService): ResolvedService =>
+  feeds === undefined ? definition : { ...definition, feeds }
+
 /** Lets the runner control a client. `isAsked` waits until the runner has decided whether to send or skip an input. */
-function inExperiments(context: ClientContext, state: ExperimentState): ClientContext {
+function inExperiments(context: HostContext, state: ExperimentState): HostContext {
   return {
     ...withAcknowledgements(withRequestOutcomes(context, state.requestOutcomes), state.stored),
     stop: state.stop,
@@ -132,24 +126,24 @@ function inExperiments(context: ClientContext, state: ExperimentState): ClientCo
 }
 
 /** Applies an event from the experiment runner. `ExperimentEvent` lists the kinds. */
-function apply(event: ExperimentEvent, outside: Outside): void {
-  const state = EXPERIMENT_STATE.of(outside)
-  const processes = PROCESSES.in(outside)
+function apply(event: ExperimentEvent, runState: ServiceState): void {
+  const state = runState.experiments
+  const { processes } = runState
   if ('feed' in event) state.feed(event.feed, event.isCalm, event.held)
-  else if ('createsLateTopics' in event) LATE_TOPICS_DUE.of(outside).complete()
+  else if ('createsLateTopics' in event) runState.lateTopicsDue.complete()
   else if ('commitWait' in event) state.commitWait = event.commitWait
   else if ('operator' in event) state.askOperator(event.operator)
-  else if ('rejectsLarge' in event) REJECTS_LARGE.set(outside, true)
+  else if ('rejectsLarge' in event) state.rejectsLarge = true
   else if ('finalReads' in event) state.askForFinalReads(event.readsItems === true)
-  else if ('comparison' in event) COMPARISON.set(outside, readComparison(event.comparison))
+  else if ('comparison' in event) state.comparison = readComparison(event.comparison)
   else if ('cut' in event) {
-    state.firstCutAt = Math.min(state.firstCutAt, TRAFFIC.in(outside)?.now() ?? 0)
-    observeCut(event, processes.get(event.cut), outside)
+    state.firstCutAt = Math.min(state.firstCutAt, runState.traffic?.now() ?? 0)
+    observeCut(event, processes.get(event.cut), runState)
   } else if ('stop' in event) {
     // In real time only the runner can distinguish a slow machine from a stuck service, so it declares the end.
-    const traffic = TRAFFIC.in(outside)
+    const { traffic } = runState
     traffic?.finishes()
-    SERVICE_ACTIVITY.of(outside).finishes(traffic?.now() ?? 0)
+    runState.activity.finishes(traffic?.now() ?? 0)
     state.finish()
   } else {
     state.uncommitted = new Set(event.uncommitted)
@@ -162,9 +156,9 @@ function apply(event: ExperimentEvent, outside: Outside): void {
 export function observeCut(
   { fault = 'break', text }: Extract<ExperimentEvent, { readonly cut: string }>,
   process: Env | undefined,
-  outside: Outside,
+  runState: ServiceState,
 ): void {
-  const id = FIRST_CUT + EXPERIMENT_STATE.of(outside).cuts++
+  const id = FIRST_CUT + runState.experiments.cuts++
   process?.observe({ kind: 'fault', phase: 'start', id, fault, text })
 }
 

@@ -14,24 +14,24 @@ import { databaseRows, undeclaredKeys } from '../../databases/database-state.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
-import { FINAL_STATE, ROW_HISTORY } from '../../verdict/observation/observation.ts'
-import { SERVICE_ACTIVITY } from '../service-activity.ts'
-import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
-import { FIRST_ID, isStored, type SideEffect, sideEffectOf, SIDE_EFFECTS } from '../../side-effects.ts'
-import { BROKEN_IDS, brokenIn } from '../../definition/feeds/broken-records.ts'
-import { addOverwrittenEffects } from '../../verdict/order/key-order.ts'
+import type { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { FIRST_ID, isStored, type SideEffect, sideEffectOf } from '../../side-effects.ts'
+import { brokenIn } from '../../definition/feeds/broken-records.ts'
 import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
+import { overwrittenEffects } from '../../verdict/order/key-order.ts'
+import { recordSequences } from '../../verdict/order/ordered-steps.ts'
+import type { ServiceState } from '../service-state.ts'
 
 export function* drainServices(
-  context: DrainContext,
+  context: DrainContext<ServiceState>,
   definition: ResolvedService,
   surroundings: TrialFeeds,
 ): Task<DrainResult> {
-  const { outside, clients } = context
+  const { runState, clients } = context
   const { payload } = surroundings
   const { feeds, writes } = definition
-  BROKEN_IDS.set(outside, new Set(brokenIn(context.operations).keys()))
-  const traffic = TRAFFIC.in(outside)
+  runState.brokenIds = new Set(brokenIn(context.operations).keys())
+  const { traffic } = runState
   const fed = new Set(feeds.map(({ name }) => name))
   const outputs = traffic === undefined ? [] : outputTopics(traffic)
   const { readTopics = new Set<string>(), writtenTopics = [] } = traffic ?? {}
@@ -41,11 +41,11 @@ export function* drainServices(
   const intermediate = definition.defaultCheck ? outputs.filter(({ name }) => readTopics.has(name)) : []
   const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact'))
   traffic?.concludes(fed)
-  doubtUnplannedAborts(outside)
-  SERVICE_ACTIVITY.of(outside).concludes(context.env.now())
-  const rows = databaseRows(outside)
-  const otherKeys = undeclaredKeys(outside)
-  ROW_HISTORY.in(outside)?.update(rows, undefined)
+  doubtUnplannedAborts(runState)
+  runState.activity.concludes(context.env.now())
+  const rows = databaseRows(runState)
+  const otherKeys = undeclaredKeys(runState)
+  runState.rowHistory?.update(rows, undefined)
   const producerIds = traffic?.producerIds ?? new Set()
   const areFeedersIdempotent = clients.every(
     ({ kind, config }) => kind !== 'producer' || !('enableIdempotence' in config) || config.enableIdempotence !== false,
@@ -53,7 +53,7 @@ export function* drainServices(
   /** A service may copy an input record, with its headers, into a feed. Only the producer id tells the two apart. */
   const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
     producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
-  const traces = SIDE_EFFECTS.of(outside)
+  const traces = runState.sideEffects
   const forwarded: SideEffect[] = []
   const texts = (record: ReadRecord) => {
     const id = fed.has(record.topic!) ? valueOf(record, payload) : undefined
@@ -78,16 +78,16 @@ export function* drainServices(
     isDrained(topic) &&
     outputs.some(({ name }) => name === topic) &&
     (!fed.has(topic) || areFeedersIdempotent || !producerIds.has(-1))
-  FINAL_STATE.set(outside, {
-    state: surroundings.withAllIds([...rows, ...traces.filter(({ sink }) => !isStored(sink))], outside),
+  runState.finalState = {
+    state: surroundings.withAllIds([...rows, ...traces.filter(({ sink }) => !isStored(sink))], runState),
     undeclared: [...unread.map(topic => sinkName('topic', topic)), ...otherKeys],
     // A record may have only a UUID, which the other side effects connect with a request.
     forwarded:
-      forwarded.length === 0 ? [] : surroundings.withAllIds([...traces, ...forwarded], outside).slice(traces.length),
+      forwarded.length === 0 ? [] : surroundings.withAllIds([...traces, ...forwarded], runState).slice(traces.length),
     uncheckable: [...writtenTopics].flatMap(topic => (isCheckable(topic) ? [] : sinkName('topic', topic))),
-  })
-  surroundings.conclude(outside)
-  addOverwrittenEffects(definition, outside)
+  }
+  surroundings.conclude(runState)
+  addOverwrittenEffects(definition, runState)
   return result
 }
 
@@ -98,4 +98,10 @@ function outputTopics(traffic: ServiceTraffic): readonly TopicSpec[] {
   return [...traffic.writtenTopics]
     .filter(name => !isOwnTopic(name, traffic.operations.groups))
     .map(name => ({ name, partitions: partitionsOf(name), replicationFactor: 1, configs: {} }))
+}
+
+function addOverwrittenEffects(definition: ResolvedService, runState: ServiceState): void {
+  const { drainedLog, brokenIds, sideEffects: effects, rowWrites } = runState
+  const sequences = recordSequences(definition, drainedLog.records, brokenIds)
+  for (const effect of overwrittenEffects(sequences, { effects, rowWrites: rowWrites.committed })) effects.push(effect)
 }

@@ -5,12 +5,11 @@
 import { Future, Signal, type Task } from '../../../base/task.ts'
 import type { Micros } from '../../../base/time.ts'
 import { FIRST_ID } from '../../side-effects.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
-import type { CommitWait } from '../../verdict/observation/observation.ts'
 import type { ServiceComparison } from '../../verdict/comparison.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import type { ReasonCode } from '../../../../checkers/catalogue/reason-codes.ts'
+import type { CommitWait } from '../../record/service-record.ts'
 
 /** The host name under which the runner's events are recorded, apart from those of the processes. */
 export const RUNNER_HOST = 'rounds'
@@ -51,9 +50,10 @@ export type ExperimentEvent =
 /** `failed`: the response was an error, or the connection was closed. `timed-out`: the caller has waited in vain. */
 export type RequestOutcome = 'accepted' | 'failed' | 'timed-out'
 
-export const EXPERIMENT_STATE = new OutsideKey('service-round-state', () => new ExperimentState())
-
 export class ExperimentState {
+  /** What the reference runs have shown. */
+  comparison: ServiceComparison | undefined = undefined
+  rejectsLarge = false
   readonly stop = new Future<void>()
   /** Records that were fed before any fault. */
   readonly faultFree = new Set<number>()

@@ -5,7 +5,6 @@
  */
 import { requestChange } from '../../../../workloads/clients/requested-changes.ts'
 import type { ExpiryContext } from '../../../../workloads/contract.ts'
-import { EXPIRED_INPUT } from '../../../../workloads/user/expired-records.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import type { Millis } from '../../../base/time.ts'
@@ -15,7 +14,7 @@ import { resolveTopicConfig } from '../../../config/topic.ts'
 import { Admin } from '../../../kafka/client/admin/admin.ts'
 import type { ConsumerRecord } from '../../../kafka/client/completed-fetch.ts'
 import { Consumer } from '../../../kafka/client/consumer.ts'
-import { TRAFFIC } from '../traffic/service-traffic.ts'
+import type { ServiceState } from '../service-state.ts'
 
 const POLL_MS = 50
 
@@ -27,9 +26,9 @@ interface Deletion {
   readonly slowest: readonly string[]
 }
 
-export function* expireInput(context: ExpiryContext, downMs: Millis, server: ServerConfig): Task<void> {
-  const { env, outside, bootstrapServers } = context
-  const traffic = TRAFFIC.in(outside)
+export function* expireInput(context: ExpiryContext<ServiceState>, downMs: Millis, server: ServerConfig): Task<void> {
+  const { env, runState, bootstrapServers } = context
+  const { traffic } = runState
   if (traffic?.groups === undefined) return
   const keepsOffsets = downMs < server.offsetsRetentionMs
   if (!keepsOffsets) traffic.groups.expire()
@@ -44,8 +43,8 @@ export function* expireInput(context: ExpiryContext, downMs: Millis, server: Ser
   for (const deletion of deletions) {
     const { topic, partition, before, slowest } = deletion
     const name = partitionName(topic, partition)
-    EXPIRED_INPUT.of(outside).set(name, yield* read(context, deletion))
-    requestChange(outside, { id: -1, at: 0, client: env.node, f: 'delete-records', topic, partition, before })
+    runState.expiredInput.set(name, yield* read(context, deletion))
+    requestChange(runState, { id: -1, at: 0, client: env.node, f: 'delete-records', topic, partition, before })
     traffic.groups.truncated.add(name)
     const [deleted] = yield* admin.deleteRecords([{ topic, partition, beforeOffset: before }])
     if (deleted?.ok !== true) continue
@@ -71,7 +70,10 @@ function* committedBy(groups: readonly string[], admin: Admin, topic: string, pa
 }
 
 /** Reads the records before they are deleted, because the checks still need them. */
-function* read({ env, bootstrapServers }: ExpiryContext, deletion: Deletion): Task<readonly ConsumerRecord[]> {
+function* read(
+  { env, bootstrapServers }: ExpiryContext<ServiceState>,
+  deletion: Deletion,
+): Task<readonly ConsumerRecord[]> {
   const { topic, partition, before } = deletion
   const consumer = new Consumer(env, { ...DEFAULT_CONSUMER_CONFIG, bootstrapServers, isolationLevel: 'read_committed' })
   consumer.assign([{ topic, partition }])

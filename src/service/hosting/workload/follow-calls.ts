@@ -5,30 +5,22 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Connection } from '../../../simulator/api/network.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
-import { CLIENT_SETTINGS } from '../../../../workloads/user/scripts/client-settings.ts'
-import { SERVICE_CALLS } from '../../../../workloads/user/scripts/service-calls.ts'
-import { DELAYED_CALLS, MAX_CALL_US } from '../dependencies/delayed-calls.ts'
-import { DEPENDENCIES } from '../dependencies/dependencies.ts'
+import { MAX_CALL_US } from '../dependencies/delayed-calls.ts'
 import { type ReadRequest, RequestReader, statusIn } from '../dependencies/http-requests.ts'
-import { OBTAINED_CREDENTIALS } from '../dependencies/obtained-credentials.ts'
 import { refusalResponse } from '../dependencies/refusal-response.ts'
 import { jsonIn } from '../../definition/feeds/responses.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
-import { TRIAL_FEEDS } from '../../definition/feeds/trial-feeds.ts'
 import { decodeResponse } from '../requests/http-messages.ts'
 import type { ByteTap, CallFate, HttpRequest, Surroundings } from '../runtime.ts'
 import { credentialsOfRun, type RunCredentials } from '../secrets/run-credentials.ts'
 import { MAX_BODY, shownBody } from '../shown-body.ts'
 import { shownHeaders } from '../shown-headers.ts'
 import { isTelemetry } from '../telemetry.ts'
-import { idsIn, sideEffectOfCall, SIDE_EFFECTS } from '../../side-effects.ts'
+import { idsIn, sideEffectOfCall } from '../../side-effects.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
-import { SERVICE_WATCH } from '../watch.ts'
-import { OPERATIONS } from '../operation-log.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import { NO_LINE, type OfLine, uncutField } from '../../../simulator/api/observations/service.ts'
+import type { HostContext } from '../service-state.ts'
 
 /** Calls that change nothing, so they show no work. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -54,12 +46,9 @@ const accepts = (status: number | null, { isRefused }: CallDetails = {}): boolea
 
 const originOf = ({ url }: HttpRequest): string => url.split('/', 3).join('/')
 
-type NoteCall = (request: HttpRequest, status: number | null, details?: CallDetails) => void
+export type NoteCall = (request: HttpRequest, status: number | null, details?: CallDetails) => void
 
-/** For each host, the function that records the calls of its latest process. */
-const CALLERS = new OutsideKey('service-callers', () => new Map<string, NoteCall>())
-
-type Context = Pick<ClientContext, 'env' | 'outside'>
+type Context = Pick<HostContext, 'env' | 'runState'>
 
 const processOf = ({ node, incarnation }: Context['env']): string => `${node} ${incarnation}`
 
@@ -70,13 +59,13 @@ interface Caller {
 
 /** @param line returns the current line of the user's code */
 export function followCalls(
-  context: Context & Pick<ClientContext, 'facts'>,
+  context: Context & Pick<HostContext, 'facts'>,
   { name, points }: Caller,
   traffic: ServiceTraffic,
   line: () => OfLine,
 ) {
-  const { env, outside, facts } = context
-  const credentials = OBTAINED_CREDENTIALS.of(outside)
+  const { env, runState, facts } = context
+  const credentials = runState.obtainedCredentials
   const process = processOf(env)
   const expiresCredentials = facts.refusesOldCredentials === true && 'idleTime' in facts.conditions
   const secrets = credentialsOfRun(context)
@@ -89,7 +78,7 @@ export function followCalls(
     noteCall(request, status, { ...details, line: begun?.line ?? NO_LINE })
     if (accepts(status, details)) points?.call('after', request)
   }
-  CALLERS.of(outside).set(env.node, note)
+  runState.callRecorders.set(env.node, note)
   const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called'> = {
     beginsCall(method, path) {
       if (!env.isTraced) return
@@ -109,15 +98,15 @@ export function followCalls(
       return fate
     },
     called(call) {
-      const { response: usual, isOfRegistry } = TRIAL_FEEDS.in(outside)!.respond(call)
+      const { response: usual, isOfRegistry } = runState.feeds!.respond(call)
       if (isOfRegistry) return usual
       if (usual !== undefined) secrets.gets(call, usual)
       if (isTelemetry(call)) return usual
       const isRefused = credentials.isRefused(process, call, expiresCredentials ? traffic.now() : undefined)
       const response = isRefused ? refusalResponse({ status: UNAUTHORIZED }) : usual
       credentials.got(process, call, response, traffic.now())
-      SERVICE_WATCH.in(outside)?.calls.push(call)
-      DEPENDENCIES.of(outside).outsideOrigins.add(originOf(call))
+      runState.given.watch?.calls.push(call)
+      runState.dependencies.outsideOrigins.add(originOf(call))
       traffic.works()
       // A recording has only the status.
       const isShown = env.isTraced && call.status === undefined
@@ -130,25 +119,25 @@ export function followCalls(
     /** Observes a connection that a server of the process has accepted, if another program of the trial opened it. */
     followAccepted({ peer }: Connection): ByteTap | undefined {
       traffic.loadedTopics?.serves(env)
-      const ofCaller = peer === env.node ? undefined : CALLERS.in(outside).get(peer)
+      const ofCaller = peer === env.node ? undefined : runState.callRecorders.get(peer)
       return ofCaller && followServed(ofCaller, secrets, env.isTraced)
     },
   }
 }
 
-function noteCalls({ env, outside }: Context, program: string, traffic: ServiceTraffic): NoteCall {
+function noteCalls({ env, runState }: Context, program: string, traffic: ServiceTraffic): NoteCall {
   return (request, status, details = {}) => {
     const { isInternal = false, isPending = false, isRefused = false, line = NO_LINE } = details
     const { method, url, headers, body } = request.original ?? request
     if (isPending)
       return env.observe({ kind: 'service-awaits-call', method, url, body: shortened(body, MAX_BODY), ...line })
     const isAccepted = accepts(status, details)
-    SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
-    if (env.isTraced) observeCall({ env, outside }, request, status, details)
+    runState.serviceCalls.push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
+    if (env.isTraced) observeCall({ env, runState }, request, status, details)
     if (READS.has(method.toUpperCase()) || status === null) return
     const trace = { ...sideEffectOfCall(request), time: traffic.now(), process: processOf(env) }
     const operation = { sink: trace.sink, ids: idsIn(trace.text), time: trace.time }
-    const { writes, errors } = OPERATIONS.of(outside)
+    const { writes, errors } = runState.operationLog
     // A redirect is followed, and the next call shows the outcome.
     if (status >= 400 || isRefused)
       errors.push({
@@ -159,21 +148,21 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
       })
     if (!isAccepted) return
     writes.push({ ...operation, hasChanged: true })
-    SIDE_EFFECTS.of(outside).push(isInternal ? { ...trace, isInternal } : trace)
+    runState.sideEffects.push(isInternal ? { ...trace, isInternal } : trace)
     // The work of the program that has got the call may still be to come.
     if (!isInternal) traffic.lateWork?.left(trace.sink, operation.ids)
   }
 }
 
 function observeCall(
-  { env, outside }: Context,
+  { env, runState }: Context,
   request: HttpRequest,
   status: number | null,
   details: CallDetails,
 ): void {
   const { response, isRefused, line = NO_LINE } = details
   const { method, url, bytes } = request
-  const body = bytes === undefined ? request.body : TRIAL_FEEDS.in(outside)!.shownBytes(bytes)
+  const body = bytes === undefined ? request.body : runState.feeds!.shownBytes(bytes)
   const headers = shownHeaders(request.headers)
   const shown = { headers, body: shortened(body, MAX_BODY), ...(response !== undefined && { response }) }
   const despiteStatus = isRefused === true && accepts(status) && { isRefused }
@@ -181,12 +170,12 @@ function observeCall(
   env.observe({ kind: 'service-called', method, url, ...shown, ...uncut, status, ...despiteStatus, ...line })
 }
 
-function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {
+function fateOf({ env, runState }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {
   const { method, url } = request
   const subject = `${method} ${url}`
   const ids = [...idsIn(sideEffectOfCall(request).text)]
   const scope = originOf(request)
-  const injected = DEPENDENCIES.of(outside).use(env, { client: env.node, operations: ['call'], subject, ids, scope })
+  const injected = runState.dependencies.use(env, { client: env.node, operations: ['call'], subject, ids, scope })
   if (injected === undefined) return undefined
   const { delayUs = 0 } = injected
   const error = injected.error as CallFate['error']
@@ -198,8 +187,8 @@ function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall)
   }
   if (error === 'reset-before' || error === 'no-response') note(request, null)
   if (error !== 'late' && error !== 'no-response') return { error, ended() {} }
-  CLIENT_SETTINGS.of(outside).waitsFor(error === 'late' ? delayUs : MAX_CALL_US)
-  return { error, delayUs, ended: DELAYED_CALLS.of(outside).add(env, subject, ids) }
+  runState.clientSettings.waitsFor(error === 'late' ? delayUs : MAX_CALL_US)
+  return { error, delayUs, ended: runState.delayedCalls.add(env, subject, ids) }
 }
 
 /**

@@ -5,27 +5,23 @@
 import { POSTGRES_PORT } from '../../databases/postgres/server.ts'
 import { ObservedService } from '../../../kafka/wire/tap/service/observed-service.ts'
 import type { ConnectionTap } from '../../../kafka/wire/tap/tap.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
 import { pathBelow } from '../../../../workloads/user/scripts/user-place.ts'
 import { observeSqlite } from '../../databases/observed-sqlite.ts'
 import { ObservedStatements } from '../../databases/observed-statements.ts'
-import { STORE_TRIALS } from '../../databases/store-host.ts'
-import { type EndedStatement, SERVICE_PROBE } from '../probe.ts'
+import type { EndedStatement } from '../probe.ts'
 import { noteProduced, probeSqlite } from './probed-effects.ts'
-import { TRIAL_FEEDS } from '../../definition/feeds/trial-feeds.ts'
-import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
+import { noteTopics } from '../traffic/requested-topics.ts'
 import type { Address, ByteTap, CodeLine, ServiceRuntime, Surroundings } from '../runtime.ts'
-import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection, type WatchedProcess } from '../watch.ts'
+import type { ServiceWatch, WatchedConnection, WatchedProcess } from '../watch.ts'
 import { topicLookup } from '../../../../workloads/injection/topic-lookup.ts'
 import { shortened } from '../../../base/text/shortened.ts'
-import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 import { isInspected } from '../../../base/runtime/debugging.ts'
 import { accessOf } from '../../../base/sql/classify.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
-import type { Reader } from '../traffic/consumer-account.ts'
-import { OPERATIONS } from '../operation-log.ts'
 import { type FetchControl, NO_LINE, type OfLine } from '../../../simulator/api/observations/service.ts'
 import { count } from '../../../base/text/words.ts'
+import type { Reader } from '../../record/account.ts'
+import type { HostContext } from '../service-state.ts'
 
 /** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000
@@ -33,11 +29,11 @@ const LONGEST = 1_000
 /** @param folder the folder to which the shown paths are relative */
 export function observeService(
   runtime: ServiceRuntime,
-  { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
+  { env, logEnds, runState }: Pick<HostContext, 'env' | 'logEnds' | 'runState'>,
   folder: string,
   { sourceLocations }: Pick<Reader, 'sourceLocations'>,
 ) {
-  const surroundings = TRIAL_FEEDS.in(outside)!
+  const surroundings = runState.feeds!
   const topicOf = topicLookup(logEnds).nameOf
   const shown = ({ path, line }: CodeLine): string => `${pathBelow(folder, path)}:${line}`
   const line = (call?: RegExp): OfLine => {
@@ -47,16 +43,15 @@ export function observeService(
   const subscriptionOf = (topic: string) => sourceLocations.get(`subscribe ${topic}`)
   const decoderOf = (topic: string) => surroundings.decoderOf(env, topic)
   const service = new ObservedService({ env, topicOf, line, subscriptionOf, decoderOf })
-  const requested = REQUESTED_TOPICS.in(outside)
-  const watch = SERVICE_WATCH.in(outside)
-  const probe = SERVICE_PROBE.in(outside)
+  const requested = runState.given.requestedTopics
+  const { watch, probe } = runState.given
   const process: WatchedProcess = { host: env.node, output: [] }
   watch?.processes.push(process)
   const ended = (statement: EndedStatement): void => {
     if (watch !== undefined) noteStatement(watch, statement)
     probe?.queried(statement)
   }
-  const coverage = RUN_COVERAGE.of(outside)
+  const { coverage } = runState
   // Coverage rewrites the code, which would confuse a debugger. The baseline always has it, because variants need it.
   const isCounted = probe === undefined && (coverage.isSurveyed || !(env.isTraced || isInspected()))
   const watched: Partial<Surroundings> = {
@@ -64,7 +59,7 @@ export function observeService(
     ...(watch && watching(watch, process)),
     ...(env.isTraced && tracing(env, folder, line)),
     callsConsumer: (call, name, at) => void (at && sourceLocations.set(`${call} ${name}`, shown(at))),
-    controlsFetch: control => noteControl(control, { env, outside }, line),
+    controlsFetch: control => noteControl(control, { env, runState }, line),
   }
   let statements = 0
   return {
@@ -84,7 +79,7 @@ export function observeService(
         onEnd: watch && ended,
       }
       if (port === POSTGRES_PORT) return new ObservedStatements(env, own.line, own.number, own.onEnd)
-      return STORE_TRIALS.in(outside).get(host)?.follow(own)
+      return runState.stores.get(host)?.follow(own)
     },
     followSqlite: () => (env.isTraced ? observeSqlite(env, line, () => ++statements) : probe && probeSqlite(probe)),
     wrote(text: string): void {
@@ -94,7 +89,7 @@ export function observeService(
   }
 }
 
-function tracing(env: ClientContext['env'], folder: string, line: () => OfLine): Partial<Surroundings> {
+function tracing(env: HostContext['env'], folder: string, line: () => OfLine): Partial<Surroundings> {
   return {
     threw: (error, at, caughtBy) =>
       void env.observe({
@@ -123,13 +118,13 @@ function noteStatement(watch: ServiceWatch, statement: EndedStatement): void {
   if (statement.isClaim === true && statement.place) watch.claims.add(statement.place)
 }
 
-function noteControl(control: FetchControl, context: Pick<ClientContext, 'env' | 'outside'>, line: () => OfLine): void {
-  const { env, outside } = context
+function noteControl(control: FetchControl, context: Pick<HostContext, 'env' | 'runState'>, line: () => OfLine): void {
+  const { env, runState } = context
   if (env.isTraced) env.observe({ kind: 'service-controls-fetch', ...control, ...line() })
   if (control.call !== 'seek') return
   // A rewind is a risk of a valid trial, which has no trace.
   const { groupId, topic, partitions, offset } = control
-  OPERATIONS.of(outside).seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line().source })
+  runState.operationLog.seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line().source })
 }
 
 const watching = ({ ends, connections, variables }: ServiceWatch, process: WatchedProcess): Partial<Surroundings> => ({

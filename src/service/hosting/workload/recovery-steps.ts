@@ -2,7 +2,6 @@
  * Generates the recovery steps: new records and requests that are sent in rounds after a trial's faults have ended.
  * They show whether a simulated service accepts input again (see check-recovery.ts).
  */
-import { optionalKey, type RecoverablePlan } from '../../../../workloads/outside.ts'
 import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
 import { type InputOperation, isEntityStep, toFeed } from '../../../config/input.ts'
 import { freshId } from '../../../plan/conditions/fresh-ids.ts'
@@ -12,6 +11,7 @@ import { serviceInput } from '../../definition/input/service-input.ts'
 import { routeNames } from '../requests/http-messages.ts'
 import { apiOf, isCall } from '../api/service-api.ts'
 import { RECOVERY_HOST } from '../requests/sent-requests.ts'
+import type { RecoverablePlan } from '../../../../workloads/run-record.ts'
 
 /**
  * When the rounds begin, as fractions of `recoveryMs`. There are many, because a correct service may fail once for each
@@ -42,9 +42,6 @@ export interface RecoveryInput {
    */
   readonly extent: 'accepted' | 'all' | readonly number[]
 }
-
-/** Only set in the runs that check the recovery. */
-export const RECOVERY_INPUT = optionalKey<RecoveryInput>('service-recovery-input')
 
 export const stepsOf = (series: readonly RecoverySeries[] = []): readonly InputOperation[] =>
   series.flatMap(({ rounds }) => rounds.flat())

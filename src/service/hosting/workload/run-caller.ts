@@ -8,8 +8,6 @@
 import { all, type Future, spawned, type Task } from '../../../base/task.ts'
 import { inputGroups, type InputOperation, isEntityStep } from '../../../config/input.ts'
 import { waitUntil } from '../../../../workloads/clients/client-script.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { SERIAL_INPUT } from '../../verdict/baseline/reference-runs.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { SeededDefinition } from '../../definition/feeds/seeds.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
@@ -18,15 +16,16 @@ import { FIRST_ID } from '../../side-effects.ts'
 import { sendSerially } from './send-serially.ts'
 import { StepSender } from './step-sender.ts'
 import { isCall } from '../api/service-api.ts'
+import type { HostContext } from '../service-state.ts'
 
 export function* runCaller(
-  context: ClientContext,
+  context: HostContext,
   definition: ResolvedService & SeededDefinition,
   feeds: TrialFeeds,
 ): Task<void> {
-  const { env, operations, outside, isAsked } = context
+  const { env, operations, runState, isAsked } = context
   // This is set in a reference run, which has no faults and sends one input at a time for comparison with a trial.
-  const serial = SERIAL_INPUT.in(outside)
+  const serial = runState.given.serialInput
   if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)
   const sender = new StepSender(context, definition, feeds)
   const entities = operations.some(isEntityStep) ? startEntities(context, sender) : undefined
@@ -61,7 +60,7 @@ export function* runCaller(
  * previous step. If a step fails, the entity's later steps are not sent, because they may rely on the failed one.
  * @returns a future that completes when the tasks of all entities have ended
  */
-function startEntities({ env, operations, allOperations, isAsked }: ClientContext, sender: StepSender): Future<void> {
+function startEntities({ env, operations, allOperations, isAsked }: HostContext, sender: StepSender): Future<void> {
   // A restarted caller does not know the progress of the entities that it began earlier, so it skips them.
   const firstSteps = new Set(inputGroups(allOperations).map(([first]) => first!.id))
   const entities = inputGroups(operations.filter(isEntityStep)).filter(([first]) => firstSteps.has(first!.id))

@@ -3,8 +3,6 @@
  * resets a group's offsets, as with Kafka's command line tools.
  */
 import { waitUntil } from '../../../../workloads/clients/client-script.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { EXCEEDED_LIMIT, REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
@@ -12,32 +10,32 @@ import { DEFAULT_ADMIN_CONFIG } from '../../../config/client.ts'
 import { isSentInput } from '../../../config/input.ts'
 import { Admin } from '../../../kafka/client/admin/admin.ts'
 import type { Env } from '../../../simulator/api/env.ts'
-import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
+import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { EXPERIMENT_STATE } from './experiment-state.ts'
 import { coded } from '../../../../checkers/verdict.ts'
+import type { HostContext } from '../service-state.ts'
 
 const RETRY_US = msToUs(500)
 /** How long the operator waits or retries: longer than a grace period, a session timeout and a rebalance together. */
 const PATIENCE_US = msToUs(150_000)
 
-export function* runOperator(context: ClientContext, definition: ResolvedService): Task<void> {
+export function* runOperator(context: HostContext, definition: ResolvedService): Task<void> {
   const feeds = definition.feeds.map(({ name }) => name)
-  const { env, spec, facts, outside, isAsked } = context
+  const { env, spec, facts, runState, isAsked } = context
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, ...spec.config, clientId: 'operator' })
   if (isAsked === undefined) {
     yield* addPartitions(context, admin)
     if (facts.conditions.rewind !== undefined) yield* rewind(context, admin, feeds)
   } else {
     // Beside real processes, the experiment runner says when each task is due.
-    yield* EXPERIMENT_STATE.of(outside).serveOperator(task =>
+    yield* runState.experiments.serveOperator(task =>
       task === 'rewind' ? resetGroups(context, admin, feeds) : addPartitions(context, admin),
     )
   }
   admin.close()
 }
 
-function* addPartitions({ env, operations }: ClientContext, admin: Admin): Task<void> {
+function* addPartitions({ env, operations }: HostContext, admin: Admin): Task<void> {
   const begin = env.now()
   for (const operation of operations) {
     if (operation.f !== 'create-partitions') continue
@@ -50,12 +48,12 @@ function* addPartitions({ env, operations }: ClientContext, admin: Admin): Task<
   }
 }
 
-function* rewind(context: ClientContext, admin: Admin, feeds: readonly string[]): Task<void> {
-  const { env, outside, orchestrator, allOperations, isBusy, stop } = context
+function* rewind(context: HostContext, admin: Admin, feeds: readonly string[]): Task<void> {
+  const { env, runState, orchestrator, allOperations, isBusy, stop } = context
   const senders = [...new Set(allOperations.filter(isSentInput).map(({ client }) => client))]
   yield* stop.wait()
   while (senders.some(isBusy) || orchestrator.inDeploy.length > 0) yield* env.sleep(RETRY_US).wait()
-  const traffic = TRAFFIC.in(outside)
+  const { traffic } = runState
   if (traffic === undefined) return
   const begin = env.now()
   const hasCaughtUp = (): boolean => traffic.hasCaughtUp(new Set(feeds))
@@ -63,21 +61,18 @@ function* rewind(context: ClientContext, admin: Admin, feeds: readonly string[])
   while (!hasCaughtUp() && !isStuck()) yield* env.sleep(RETRY_US).wait()
   // A restart would hide that a service is stuck.
   if (hasCaughtUp() && traffic.groupIds.length > 0) yield* resetGroups(context, admin, feeds)
-  else REDUCED_CONDITIONS.of(outside).rewind = 0
+  else runState.reducedConditions.rewind = 0
   traffic.settings.waitsFor(env.now() - begin)
 }
 
-function* resetGroups({ env, outside, orchestrator }: ClientContext, admin: Admin, feeds: readonly string[]) {
-  const traffic = TRAFFIC.in(outside)!
+function* resetGroups({ env, runState, orchestrator }: HostContext, admin: Admin, feeds: readonly string[]) {
+  const traffic = runState.traffic!
   const startAgain = orchestrator.stopPrograms(traffic.readers)
   while (orchestrator.inDeploy.length > 0) yield* env.sleep(RETRY_US).wait()
   // A coordinator refuses the offsets until the sessions of members that did not leave have expired.
   for (const group of traffic.groupIds)
     if (!(yield* retry(env, () => resetOffsets(admin, traffic, group, feeds), traffic.settings.waitedUs)))
-      EXCEEDED_LIMIT.set(
-        outside,
-        coded('condition-not-met', `the offsets of group ${group} could not be reset in time`),
-      )
+      runState.exceededLimit = coded('condition-not-met', `the offsets of group ${group} could not be reset in time`)
   startAgain()
 }
 

@@ -7,29 +7,22 @@ import { noteCrash } from '../../../../workloads/user/operations/crashes.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
 import { pathBelow } from '../../../../workloads/user/scripts/user-place.ts'
 import { showsAbortMarker, showsTimeout } from '../traffic/client-libraries.ts'
 import { observeService } from './observe-service.ts'
 import { Termination } from './termination.ts'
 import type { HostNames, StartOptions } from '../../definition/programs.ts'
-import { runProbe, SERVICE_PROBE } from '../probe.ts'
+import { runProbe } from '../probe.ts'
 import { observeRequests } from '../requests/observe-requests.ts'
 import { routeOf } from '../routes.ts'
-import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SentWrites } from '../../databases/postgres/sent-writes.ts'
 import { POSTGRES_PORT } from '../../databases/postgres/server.ts'
-import { POSTGRES_SEEDS } from '../../databases/postgres-host.ts'
-import { STORE_TRIALS } from '../../databases/store-host.ts'
 import type { StoreName } from '../../definition/stores.ts'
-import { TRIAL_FEEDS, type TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
+import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
-import { SQLITE_DATABASES } from '../../databases/sqlite-databases.ts'
 import type { SqliteStart } from '../../databases/sqlite-start.ts'
 import { sqliteErrors } from '../../databases/sqlite-errors.ts'
-import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
-import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { brokerErrors } from '../traffic/broker-errors.ts'
 import { followCalls } from './follow-calls.ts'
 import type { Address, ByteTap, ServiceProcess, ServiceRuntime, Surroundings } from '../runtime.ts'
@@ -37,13 +30,12 @@ import { noteSqliteRefusals, noteSqliteWrites } from '../../databases/written-ro
 import type { ProcessPoints } from '../injection/process-points.ts'
 import type { Expectations } from '../traffic/expectations.ts'
 import { unsupportedVersionText } from '../../../kafka/wire/unsupported-version.ts'
-import { SERVICE_WATCH } from '../watch.ts'
 import { withoutFillers } from '../traffic/without-fillers.ts'
-import { hasGaps, SERIAL_INPUT } from '../../verdict/baseline/reference-runs.ts'
+import { hasGaps } from '../../verdict/baseline/reference-runs.ts'
 import { addedLatency } from './added-latency.ts'
 import { noteUncommittedReads } from '../traffic/unplanned-aborts.ts'
-import { OPERATION_PROGRESS } from '../../../../workloads/user/operations/progress.ts'
 import type { ModuleClient } from '../operations/module-client.ts'
+import type { HostContext } from '../service-state.ts'
 
 const GRACE_MS = 10_000
 const LOOK_EVERY_MS = 500
@@ -74,10 +66,10 @@ export interface ServiceProgram extends StartOptions {
 }
 
 /** A service may create its tables when it starts. Their seeded rows are then inserted before it gets a record. */
-const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscriber<undefined> => ({
+const seeding = ({ runState }: HostContext, surroundings: TrialFeeds): Subscriber<undefined> => ({
   read({ onResponse }) {
-    const seeds = POSTGRES_SEEDS.in(outside)
-    const stores = [...STORE_TRIALS.in(outside).values()].filter(store => store.awaitsSeeds && !store.wasLate)
+    const seeds = runState.postgresSeeds
+    const stores = [...runState.stores.values()].filter(store => store.awaitsSeeds && !store.wasLate)
     if ((seeds === undefined || seeds.isInserted) && stores.length === 0) return
     onResponse(({ fetched }) => {
       if (!fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) return
@@ -92,36 +84,36 @@ const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscrib
   },
 })
 
-function dependencySubscribers(context: ClientContext): readonly Subscriber[] {
-  const { env, facts, outside } = context
-  const dependencies = DEPENDENCIES.of(outside)
+function dependencySubscribers(context: HostContext): readonly Subscriber[] {
+  const { env, facts, runState } = context
+  const { dependencies } = runState
   return [
     dependencies.follow(env),
     brokerErrors(env, dependencies),
-    withoutFillers(facts, hasGaps(SERIAL_INPUT.in(outside)?.steps)),
+    withoutFillers(facts, hasGaps(runState.given.serialInput?.steps)),
     noteUncommittedReads(context),
   ]
 }
 
-function awaitQueues({ lateWork }: ServiceTraffic, { outside }: ClientContext): void {
+function awaitQueues({ lateWork }: ServiceTraffic, { runState }: HostContext): void {
   if (lateWork !== undefined)
-    lateWork.isQueued = () => [...STORE_TRIALS.in(outside).values()].some(store => store.hasUnfinishedWork)
+    lateWork.isQueued = () => [...runState.stores.values()].some(store => store.hasUnfinishedWork)
 }
 
-function hasFailedStore({ outside }: ClientContext): boolean {
-  return [...STORE_TRIALS.in(outside).values()].some(({ host }) => host.failure)
+function hasFailedStore({ runState }: HostContext): boolean {
+  return [...runState.stores.values()].some(({ host }) => host.failure)
 }
 
-function noteUnsupported({ outside }: ClientContext, sentence: string): void {
-  SERVICE_ACTIVITY.of(outside).unsupported ??= sentence
+function noteUnsupported({ runState }: HostContext, sentence: string): void {
+  runState.activity.unsupported ??= sentence
   // `trial init` explains a failed try by the last error in this log.
-  SERVICE_WATCH.in(outside)?.log.push(`Error: ${sentence}`)
+  runState.given.watch?.log.push(`Error: ${sentence}`)
 }
 
-export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
-  const { env, edge, spec, stop, outside } = context
+export function* runService(runtime: ServiceRuntime, context: HostContext, program: ServiceProgram): Task<void> {
+  const { env, edge, spec, stop, runState } = context
   const traffic = ServiceTraffic.of(context, () => env.now(), program.expected)
-  const activity = SERVICE_ACTIVITY.of(outside)
+  const { activity } = runState
   /** Ends the process at a livelock, which would otherwise use minutes of real time until the faults are over. */
   const endAtLivelock = (): void => {
     if (traffic.livelock === undefined) return
@@ -131,7 +123,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   if (traffic.livelock !== undefined) return
   awaitQueues(traffic, context)
   activity.starts(env.node, program.name, env.now())
-  const surroundings = TRIAL_FEEDS.in(outside)!
+  const surroundings = runState.feeds!
   const observed = observeService(runtime, context, program.root, traffic.account.readerOf(env, program.name))
   const subscribers = [seeding(context, surroundings), ...dependencySubscribers(context), { read: endAtLivelock }]
   const calls = followCalls(context, program, traffic, observed.line)
@@ -142,10 +134,10 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
     {
       ...observed.watched,
       ...requests,
-      rewriterOf: SERVICE_PROBE.in(outside)?.rewriterOf,
+      rewriterOf: runState.given.probe?.rewriterOf,
       loaded: program.client?.open,
       env,
-      trial: outside,
+      trial: runState,
       touched: drained => edge.touched(drained),
       hold: work => edge.hold(work),
       route: (name, port) =>
@@ -178,24 +170,24 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   )
   activity.namesFiles(env.node, process.withHostPaths)
   termination.expect(process)
-  program.sqlite?.provide(process, env.disk, outside)
-  yield* runProbe({ env, outside, enter: process.enter })
+  program.sqlite?.provide(process, env.disk, runState)
+  yield* runProbe({ env, runState, enter: process.enter })
   yield* stop.wait()
   yield* stopWhenDone(process, context, program, traffic)
 }
 
 function* stopWhenDone(
   process: ServiceProcess,
-  context: ClientContext,
+  context: HostContext,
   program: ServiceProgram,
   traffic: ServiceTraffic,
 ): Task<void> {
-  const { env, settleUs, outside, isBusy, orchestrator } = context
-  const activity = SERVICE_ACTIVITY.of(outside)
+  const { env, settleUs, runState, isBusy, orchestrator } = context
+  const { activity } = runState
   if (program.endsWithOperations) traffic.finishes()
   const mustGoOn = (): boolean =>
-    program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0 || !OPERATION_PROGRESS.in(outside).isDone
-  const mayResume = (): boolean => activity.isRecovering(env.now()) || DELAYED_CALLS.in(outside).areAwaited
+    program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0 || !runState.progress.isDone
+  const mayResume = (): boolean => activity.isRecovering(env.now()) || runState.delayedCalls.areAwaited
   const isLost = (): boolean => traffic.livelock !== undefined || hasFailedStore(context)
   while (!isLost() && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume()) || program.awaitsInput()))
     yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()
@@ -209,7 +201,7 @@ const withStatements = (tap: ByteTap | undefined, { port }: Address, { lateWork 
   port === POSTGRES_PORT ? (lateWork?.followStatements(tap, new SentWrites()) ?? tap) : tap
 
 function sqliteFollower(
-  { env, outside }: ClientContext,
+  { env, runState }: HostContext,
   program: ServiceProgram,
   traffic: ServiceTraffic,
   observed: ReturnType<typeof observeService>,
@@ -217,7 +209,7 @@ function sqliteFollower(
   return ({ path, storage, onHost }) => {
     const { name, folder } = program
     const opened = (file: string): void =>
-      SQLITE_DATABASES.of(outside).add({
+      runState.sqliteDatabases.add({
         program: name,
         host: env.node,
         file: pathBelow(folder, onHost(file) ?? file),
@@ -227,9 +219,9 @@ function sqliteFollower(
     if (path !== undefined) opened(path)
     return {
       attached: opened,
-      fails: sqliteErrors(env, DEPENDENCIES.of(outside), (...write) => program.points?.writesToSqlite(...write)),
-      refused: noteSqliteRefusals(env, outside),
-      runs: noteSqliteWrites(env, outside, observed.followSqlite()),
+      fails: sqliteErrors(env, runState.dependencies, (...write) => program.points?.writesToSqlite(...write)),
+      refused: noteSqliteRefusals(env, runState),
+      runs: noteSqliteWrites(env, runState, observed.followSqlite()),
       wrote(phase) {
         traffic.works()
         env.observe({ kind: 'database-commit', phase, client: env.node })

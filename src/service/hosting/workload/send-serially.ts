@@ -2,7 +2,6 @@
  * Sends the input of a reference run (a run without faults) one record or request at a time. It waits until the service
  * has finished each such step, and notes which rows changed during it.
  */
-import type { ClientContext } from '../../../../workloads/contract.ts'
 import type { Task } from '../../../base/task.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
@@ -11,16 +10,13 @@ import type { ReferenceStep, SerialInput } from '../../verdict/baseline/referenc
 import { databaseRows, skipGeneratedKeys } from '../../databases/database-state.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
-import { ROW_HISTORY, STEP_INTERVALS } from '../../verdict/observation/observation.ts'
-import { RowHistory } from '../../verdict/observation/row-history.ts'
-import { OPERATIONS, type OperationLog } from '../operation-log.ts'
-import { LOAD_BALANCER } from '../requests/load-balancer.ts'
-import { ROW_WRITES } from '../row-writes.ts'
+import type { OperationLog } from '../operation-log.ts'
 import { FIRST_ID } from '../../side-effects.ts'
-import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { FILLERS, IS_INPUT_SENT } from '../../../../workloads/outside.ts'
 import { withAcknowledgements } from './acknowledgements.ts'
 import { StepSender } from './step-sender.ts'
+import { RowHistory } from '../../record/row-history.ts'
+import { deliveryTimes } from '../../record/offsets.ts'
+import type { HostContext } from '../service-state.ts'
 
 /** How long to wait for the service to be ready. It may migrate its database and join its group first. */
 const START_US = msToUs(40_000)
@@ -34,17 +30,12 @@ const MAX_TIMEOUTS = 2
 const MAX_FOLLOWED_STEPS = 300
 const LOOK_US = { first: msToUs(2), last: msToUs(50) }
 
-export function sendSerially(
-  context: ClientContext,
-  definition: ResolvedService,
-  feeds: TrialFeeds,
-  input: SerialInput,
-) {
+export function sendSerially(context: HostContext, definition: ResolvedService, feeds: TrialFeeds, input: SerialInput) {
   return new SerialSender(context, definition, feeds, input).run()
 }
 
 class SerialSender {
-  private readonly context: ClientContext
+  private readonly context: HostContext
   private readonly input: SerialInput
   private readonly sender: StepSender
   private readonly log: OperationLog
@@ -53,24 +44,24 @@ class SerialSender {
   private followedWrites = 0
   private finishedSends = 0
 
-  constructor(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds, input: SerialInput) {
+  constructor(context: HostContext, definition: ResolvedService, feeds: TrialFeeds, input: SerialInput) {
     this.context = context
     this.input = input
-    this.log = OPERATIONS.of(context.outside)
+    this.log = context.runState.operationLog
     this.sender = new StepSender(withAcknowledgements(context, this.stored), definition, feeds)
   }
 
   *run(): Task<void> {
     const { context, input, sender } = this
-    const { env, outside } = context
+    const { env, runState } = context
     const steps = this.steps()
-    FILLERS.set(outside, new Map(input.steps?.map(({ id, gap = 0 }) => [id - FIRST_ID, gap])))
+    runState.fillers = new Map(input.steps?.map(({ id, gap = 0 }) => [id - FIRST_ID, gap]))
     // With real processes, the runtime says when they are ready, and times count from then.
     if (context.isAsked !== undefined) yield* context.isAsked(0)
     const begin = context.isAsked === undefined ? 0 : env.now()
     yield* this.until(() => steps.every(({ operation }) => this.isReadyFor(operation)), START_US)
-    if (input.skipsGeneratedKeys) skipGeneratedKeys(outside)
-    if (input.followsRows) ROW_HISTORY.set(outside, new RowHistory(databaseRows(outside)))
+    if (input.skipsGeneratedKeys) skipGeneratedKeys(runState)
+    if (input.followsRows) runState.rowHistory = new RowHistory(databaseRows(runState))
     for (const [index, { operation: planned, at, timestamp }] of steps.entries()) {
       yield* this.sleepUntil(begin + at)
       const operation = timestamp === undefined ? planned : { ...planned, ageMs: env.wallClock() - timestamp }
@@ -79,7 +70,7 @@ class SerialSender {
       if (input.stepUs === undefined && operation.f === 'send') env.spawn('step', this.send(operation))
       else yield* this.send(operation)
       if (input.stepUs !== undefined) yield* this.settle(operation, from, input.stepUs)
-      STEP_INTERVALS.of(outside).push({ id: FIRST_ID + operation.id, from, until: env.now() })
+      runState.stepIntervals.push({ id: FIRST_ID + operation.id, from, until: env.now() })
       if (index < MAX_FOLLOWED_STEPS) this.followRows(FIRST_ID + operation.id)
     }
     // Closing the producer would drop the records that are still on their way.
@@ -87,15 +78,15 @@ class SerialSender {
     yield* this.sleepUntil(Math.max(begin + input.endsAt, env.now() + input.quietUs))
     yield* sender.readOlderItems()
     yield* sender.close()
-    if (input.stopsAtOnce || (yield* this.becomesIdle())) TRAFFIC.in(outside)?.finishes()
-    IS_INPUT_SENT.set(outside, true)
+    if (input.stopsAtOnce || (yield* this.becomesIdle())) runState.traffic?.finishes()
+    runState.isInputSent = true
   }
 
   /** Returns false for services that keep working. These get the usual wait for late work. */
   private *becomesIdle(): Task<boolean> {
-    const { env, outside } = this.context
+    const { env, runState } = this.context
     const { idleUs } = this.input
-    const traffic = TRAFFIC.in(outside)
+    const { traffic } = runState
     const sentAt = env.now()
     if (idleUs === undefined || traffic === undefined) return false
     const isIdle = (): boolean => env.now() - Math.max(sentAt, traffic.latestWork) >= idleUs
@@ -123,22 +114,21 @@ class SerialSender {
   }
 
   private isReadyFor(operation: InputOperation): boolean {
-    if (operation.f === 'request') return LOAD_BALANCER.in(this.context.outside).ports.size > 0
+    if (operation.f === 'request') return this.context.runState.loadBalancer.ports.size > 0
     return this.log.isRead(partitionName(operation.topic, operation.partition ?? 0))
   }
 
   private *settle(operation: InputOperation, sentAt: Micros, stepUs: Micros): Task<void> {
     const { log, input, context } = this
     const record = this.stored.get(FIRST_ID + operation.id)
-    const deliveredAt = (): Micros | undefined => record && log.deliveriesOf(record.partition, record.offset)[0]
+    const deliveredAt = (): Micros | undefined => record && deliveryTimes(log, record.partition, record.offset)[0]
     if (record !== undefined && operation.f === 'send') {
       const isCommitted = (): boolean => log.isCommitted(record.partition, record.offset)
       yield* this.waitFor(`delivery ${operation.topic}`, () => deliveredAt() !== undefined, DELIVERY_US)
       yield* this.waitFor(`commit ${operation.topic}`, isCommitted, input.commitUs)
     }
     yield* this.sleepUntil((deliveredAt() ?? sentAt) + stepUs)
-    const activeAt = (): Micros =>
-      Math.max(ROW_WRITES.in(context.outside).lastStatementAt, log.writes.at(-1)?.time ?? 0)
+    const activeAt = (): Micros => Math.max(context.runState.rowWrites.lastStatementAt, log.writes.at(-1)?.time ?? 0)
     yield* this.until(() => context.env.now() - activeAt() >= input.quietUs, MAX_QUIET_WAITS * input.quietUs)
   }
 
@@ -162,9 +152,9 @@ class SerialSender {
   }
 
   private followRows(step: number | undefined): void {
-    const { outside } = this.context
-    const { length } = ROW_WRITES.in(outside).committed
-    if (step !== undefined || length > this.followedWrites) ROW_HISTORY.in(outside)?.update(databaseRows(outside), step)
+    const { runState } = this.context
+    const { length } = runState.rowWrites.committed
+    if (step !== undefined || length > this.followedWrites) runState.rowHistory?.update(databaseRows(runState), step)
     this.followedWrites = length
   }
 }

@@ -7,7 +7,6 @@ import { TrialError } from '../../../base/trial-error.ts'
 import { type InputOperation, isEntityStep, type SendOperation } from '../../../config/input.ts'
 import { RecordedProducer } from '../../../../workloads/clients/recorded-producer.ts'
 import { encodeRecord } from '../../../../workloads/clients/records.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
@@ -16,18 +15,18 @@ import { referencesIn, resolveReferences, type StepResponse } from '../../defini
 import { recordOfStep, requestOfStep } from '../../definition/input/step-messages.ts'
 import { messageOf } from '../registry/codec.ts'
 import { findRequest, isAccepted, isCutOff, requestOf } from '../requests/http-messages.ts'
-import { STEP_OUTCOMES } from '../requests/sent-requests.ts'
 import { Caller } from './caller.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import type { Outcome } from '../requests/exchange.ts'
 import { isCall } from '../api/service-api.ts'
 import { ApiCallers } from './api-callers.ts'
+import type { HostContext } from '../service-state.ts'
 
 type RequestOperation = Extract<InputOperation, { f: 'request' }>
 
 export class StepSender {
   readonly api: ApiCallers | undefined
-  private readonly context: ClientContext
+  private readonly context: HostContext
   private readonly definition: ResolvedService
   private readonly feeds: TrialFeeds
   /** Undefined if the plan has only requests. */
@@ -36,7 +35,7 @@ export class StepSender {
   /** For each entity, the responses to its requests by their names. */
   private readonly entities = new Map<number, Map<string, StepResponse>>()
 
-  constructor(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds) {
+  constructor(context: HostContext, definition: ResolvedService, feeds: TrialFeeds) {
     this.context = context
     this.definition = definition
     this.feeds = feeds
@@ -104,7 +103,7 @@ export class StepSender {
     const { name = '', checked = true } = step
     const pending = yield* this.caller.send(operation, step, () => requestOfStep(this.definition, operation, step))
     const outcome = pending === undefined ? 'no instance listens' : yield* pending.wait()
-    STEP_OUTCOMES.of(this.context.outside).push({ route: operation.route, isChecked: checked, outcome })
+    this.context.runState.stepOutcomes.push({ route: operation.route, isChecked: checked, outcome })
     if (typeof outcome === 'string') return false
     if (isAccepted(outcome.status) && !isCutOff(outcome)) responses.set(name, outcome)
     else responses.delete(name)

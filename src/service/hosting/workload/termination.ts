@@ -3,10 +3,9 @@
  * grace period. What the process does with the signal is up to Node and the program.
  */
 import { msToUs } from '../../../base/time.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
 import { pathBelow } from '../../../../workloads/user/scripts/user-place.ts'
 import type { CodeLine, ServiceProcess, ServiceRuntime } from '../runtime.ts'
-import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import type { HostContext } from '../service-state.ts'
 
 /** As in Kubernetes and ECS. */
 const DEFAULT_GRACE_PERIOD_MS = 30_000
@@ -19,12 +18,12 @@ interface Terminated {
 
 export class Termination {
   private readonly runtime: ServiceRuntime
-  private readonly context: ClientContext
+  private readonly context: HostContext
   private readonly program: Terminated
   /** The process, once it has got SIGTERM in a deploy. */
   private signalled: ServiceProcess | undefined = undefined
 
-  constructor(runtime: ServiceRuntime, context: ClientContext, program: Terminated) {
+  constructor(runtime: ServiceRuntime, context: HostContext, program: Terminated) {
     this.runtime = runtime
     this.context = context
     this.program = program
@@ -32,7 +31,7 @@ export class Termination {
 
   /** Registers the process with the orchestrator, so that a deploy may end it. */
   expect(process: ServiceProcess): void {
-    const { env, orchestrator, outside } = this.context
+    const { env, orchestrator, runState } = this.context
     const { gracePeriodMs = DEFAULT_GRACE_PERIOD_MS } = this.program
     const send = (signal: 'SIGTERM' | 'SIGKILL'): void => {
       env.cause = env.observe({
@@ -45,7 +44,7 @@ export class Termination {
     }
     orchestrator.onTerminate(env.node, () =>
       env.timer(0, () => {
-        if (orchestrator.isSpare(env.node)) SERVICE_ACTIVITY.of(outside).leaves(env.node)
+        if (orchestrator.isSpare(env.node)) runState.activity.leaves(env.node)
         this.signalled = process
         env.timer(msToUs(gracePeriodMs), () => send('SIGKILL'))
         send('SIGTERM')

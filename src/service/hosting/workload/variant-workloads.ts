@@ -12,8 +12,6 @@ import { overwritingSteps } from '../../definition/variants/overwrites.ts'
 import { hidesLosses } from '../../definition/variants/shared-rows.ts'
 import type { VariableInput } from '../../definition/variants/variation.ts'
 import { variableInput, VariedService } from '../../definition/variants/varied-service.ts'
-import { COMPARISON } from '../../verdict/comparison.ts'
-import { SimulatedReferences, SHORT_BASELINE_STEPS } from './simulated-references.ts'
 import { coded, unknownResult } from '../../../../checkers/verdict.ts'
 import { isMixed } from '../../../config/variants.ts'
 import { chooseCollisions } from '../../definition/variants/choose-collisions.ts'
@@ -25,15 +23,19 @@ import type {
   SimulatedService,
   SimulatedVariants,
 } from '../../../../workloads/kinds.ts'
+import { SHORT_BASELINE_STEPS, SimulatedReferences } from '../../references/simulated-references.ts'
+import type { ServiceTypes } from '../service-state.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
+import type { ServiceReferences } from '../../verdict/service-references.ts'
 
-type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => SimulatedService
+type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => SimulatedService<ServiceTypes>
 
 /** Returns the workload of a simulated service. */
 export function withVariants(
   definition: ResolvedService,
   schemas: TopicSchemas,
   workloadOf: WorkloadOf,
-): SimulatedService {
+): SimulatedService<ServiceTypes> {
   const plain = new SimulatedReferences(definition)
   const given = workloadOf(definition, plain)
   if (!hasVariants(definition)) return given
@@ -46,7 +48,7 @@ export function withVariants(
     const own = simulated(service, references, workloadOf(service.definition, references))
     return { service, references, workload: asVariant(own, service.name, variants) }
   })
-  const variants: SimulatedVariants = {
+  const variants: SimulatedVariants<ServiceTypes> = {
     names({ guards = [] }) {
       const baseline = plain.knownBaseline
       if (baseline === undefined || baseline.isStuck) return []
@@ -77,20 +79,22 @@ export function withVariants(
       return hidesLosses(definition, baselineOf(single), baselineOf(name), isStep)
     },
   }
-  const workload: SimulatedService = { ...given, variants }
+  const workload: SimulatedService<ServiceTypes> = { ...given, variants }
   return workload
 }
 
 /** Returns the workload of a service with a `command`. Its sweep chooses the variants, and makes their baselines. */
 export function withCommandVariants(
   definition: ResolvedService,
-  workloadOf: (varied?: VariedService) => CommandWorkload,
-): CommandWorkload {
+  workloadOf: (varied?: VariedService) => CommandWorkload<ServiceTypes>,
+): CommandWorkload<ServiceTypes> {
   // Only the default check makes the reference runs that tell whether the service rejects a variant.
   if (!hasVariants(definition) || !definition.defaultCheck) return workloadOf()
   const varied = byName(definition, service => asVariant(workloadOf(service), service.name, variants))
-  const variants: InputVariants<CommandWorkload> = { workload: name => (name === undefined ? workload : varied(name)) }
-  const workload: CommandWorkload = { ...workloadOf(), variants }
+  const variants: InputVariants<CommandWorkload<ServiceTypes>> = {
+    workload: name => (name === undefined ? workload : varied(name)),
+  }
+  const workload: CommandWorkload<ServiceTypes> = { ...workloadOf(), variants }
   return workload
 }
 
@@ -108,35 +112,34 @@ function byName<T>(definition: ResolvedService, build: (service: VariedService) 
 function simulated(
   service: VariedService,
   references: SimulatedReferences,
-  workload: SimulatedService,
-): SimulatedService {
+  workload: SimulatedService<ServiceTypes>,
+): SimulatedService<ServiceTypes> {
   const usual = workload.input
   return {
     ...workload,
     input: { ...usual, generate: (all, seed) => usual.generate(service.variation.arrange?.(all) ?? all, seed) },
     overwritingSteps: all => overwritingSteps(service.definition, references.knownBaseline, all, service.name),
     async compare(trial, runs, stateCheck) {
-      await workload.compare(trial, runs, stateCheck)
-      const found = COMPARISON.in(trial.outside)
-      if (found === undefined) return
+      const shown = await workload.compare(trial, runs, stateCheck)
+      if (shown.comparison === undefined) return shown
       const run = observeRun(service.definition, trial)
-      COMPARISON.set(trial.outside, await service.reviewed(run, found, references.of(run, runs)))
+      return { ...shown, comparison: await service.reviewed(run, shown.comparison, references.of(run, runs)) }
     },
   }
 }
 
 /** A trial of the returned workload is unknown if the service rejects its input. */
-function asVariant<W extends ServiceWorkload>(workload: W, variant: string, variants: W['variants']): W {
+function asVariant<W extends ServiceWorkload<ServiceTypes>>(workload: W, variant: string, variants: W['variants']): W {
   return {
     ...workload,
     variant,
     variants,
-    check(history, context, outside) {
-      const comparison = COMPARISON.in(outside)
+    check(trial: ServiceRecord, references?: ServiceReferences) {
+      const comparison = references?.comparison
       // Real processes get no reference runs if they have not finished the records before the first fault.
       const hasFailedEarly = comparison === undefined && hasCommand(workload)
       const why = hasFailedEarly ? 'the service does not finish it without faults' : comparison?.variantRejection
-      if (why === undefined) return workload.check(history, context, outside)
+      if (why === undefined) return workload.check(trial, references)
       return unknownResult(workload.name, coded('variant-rejected', `the input variant cannot be checked: ${why}`))
     },
   }

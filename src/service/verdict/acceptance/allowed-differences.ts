@@ -5,11 +5,11 @@
 import { type ChangedValue, type StateEvidence, WRONG_STATE } from '../../../../checkers/sinks.ts'
 import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sink } from '../../definition/sinks.ts'
-import type { SinkChanges } from '../observation/row-history.ts'
 import { changedValues, type RowDifference } from '../state/row-differences.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { entityStepsIn } from '../observation/entity-effects.ts'
 import { acceptanceOfRepeat, allowsAnomaly } from './sink-accepts.ts'
+import type { SinkChanges } from '../../record/row-history.ts'
 
 /**
  * Says whether a difference shows repeated or lost work. It is `either` for a total that records move both up and down,

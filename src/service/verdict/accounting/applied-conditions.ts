@@ -3,27 +3,24 @@
  * with a smaller value than was asked for, and whether the service wrote its backlog in batches.
  */
 import type { CheckResult } from '../../../../checkers/contract.ts'
-import type { RunToCheck } from '../../../../workloads/contract.ts'
-import { REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
 import { LONGEST_PAUSE_MS } from '../../../config/conditions.ts'
-import { OPERATIONS } from '../../hosting/operation-log.ts'
 import type { Mutable } from '../../../base/mutable.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 /** A write with this many ids counts as a batch. The write of a single record may also name a few other ids. */
 const MIN_BATCH_IDS = 10
 
 type AppliedConditions = Pick<CheckResult, 'reducedConditions' | 'writesBatches'>
 
-export function appliedConditions(run: RunToCheck): AppliedConditions {
+export function appliedConditions(run: ServiceRecord): AppliedConditions {
   const { idleTime = 0, backlog } = run.facts.conditions
   const { longestPauseMs = LONGEST_PAUSE_MS } = run.facts
   const applied: Mutable<AppliedConditions> = {}
 
-  const reduced = { ...REDUCED_CONDITIONS.in(run.outside) }
+  const reduced = { ...run.reducedConditions }
   if (idleTime > longestPauseMs) reduced.idleTime = longestPauseMs
   if (Object.keys(reduced).length > 0) applied.reducedConditions = reduced
 
-  const { writes } = OPERATIONS.in(run.outside)
-  if (backlog !== undefined && writes.some(({ ids }) => ids.size >= MIN_BATCH_IDS)) applied.writesBatches = true
+  if (backlog !== undefined && run.writes.some(({ ids }) => ids.size >= MIN_BATCH_IDS)) applied.writesBatches = true
   return applied
 }

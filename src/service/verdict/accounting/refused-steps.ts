@@ -1,8 +1,5 @@
 /** Checks that the service has got its input, and has accepted a request of each route. Otherwise it is not tested. */
-import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { isAccepted, routeNames } from '../../hosting/requests/http-messages.ts'
-import { sentRequests, STEP_OUTCOMES, type StepOutcome } from '../../hosting/requests/sent-requests.ts'
-import { LOAD_BALANCER } from '../../hosting/requests/load-balancer.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import { coded } from '../../../../checkers/verdict.ts'
@@ -10,6 +7,7 @@ import { hasSingleRecords } from '../../definition/input/generate-entity.ts'
 import { checkApi } from '../api-verdict.ts'
 import type { Check } from '../check.ts'
 import { whyNotRun } from './unknown-reasons.ts'
+import type { InputRecord, StepOutcome } from '../../record/service-record.ts'
 
 const MAX_SHOWN_LENGTH = 300
 /** If a route has fewer requests than this, faults alone can explain that all of them have failed. */
@@ -17,7 +15,7 @@ const MIN_REQUESTS = 5
 
 export const checkInput: Check = checked => {
   const { definition, trial, context, run, baseline } = checked
-  const why = whyRequestsFailed(definition, trial.outside, context.faultFreeUntil !== Infinity)
+  const why = whyRequestsFailed(definition, trial.input, context.faultFreeUntil !== Infinity)
   const refused = coded('requests-failed', why)
   const lacksRequests = !run.gotInput && !definition.feeds.some(feed => hasSingleRecords(definition, feed))
   const noneAccepted = lacksRequests ? (refused ?? checkApi(checked).whyPartlyChecked) : undefined
@@ -28,8 +26,8 @@ export const checkInput: Check = checked => {
 }
 
 /** Returns why some kind of request has not been tested, because none was accepted. */
-export const whyRequestsFailed = (definition: ResolvedService, outside: ReadonlyOutside, hadFaults: boolean) =>
-  whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, hadFaults)
+export const whyRequestsFailed = (definition: ResolvedService, input: InputRecord, hadFaults: boolean) =>
+  whyNoneAccepted(definition, input) ?? whyStepsRefused(input, hadFaults)
 
 const statusOf = ({ outcome }: StepOutcome): number | undefined =>
   typeof outcome === 'string' ? undefined : outcome.status
@@ -39,8 +37,7 @@ const statusOf = ({ outcome }: StepOutcome): number | undefined =>
  * so if all entities stop there, their later steps never ran.
  * @param hadFaults if false, no fault can explain a missing response or a 5xx
  */
-function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string | undefined {
-  const outcomes = STEP_OUTCOMES.in(outside)
+function whyStepsRefused({ outcomes }: InputRecord, hadFaults: boolean): string | undefined {
   const isAnyAccepted = outcomes.some(step => isAccepted(statusOf(step)))
   for (const route of new Set(outcomes.map(step => step.route))) {
     const ofRoute = outcomes.filter(step => step.route === route)
@@ -55,15 +52,15 @@ function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string |
 }
 
 /** Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them. */
-function whyNoneAccepted({ name, requests = [] }: ResolvedService, outside: ReadonlyOutside) {
-  const sent = sentRequests(outside)
+function whyNoneAccepted({ name, requests = [] }: ResolvedService, input: InputRecord) {
+  const sent = input.requests
   const names = routeNames(requests)
   const checkedRequests = requests.flatMap((request, index) =>
     request.checked === false ? [] : { ...request, route: names[index]! },
   )
   for (const { route, service = name, port } of checkedRequests) {
     const ofRoute = sent.filter(request => request.route === route)
-    const ports = [...(LOAD_BALANCER.in(outside).ports.get(service) ?? [])]
+    const ports = [...(input.ports.get(service) ?? [])]
     if (ports.length === 0) return `no request was sent, since ${service} never listened for HTTP`
     if (port !== undefined && !ports.includes(port))
       return `no request was sent, since ${service} listened at port ${ports.join(', ')}, not at ${port}`

@@ -3,14 +3,14 @@ import { count } from '../../../base/text/words.ts'
 import { resultTopicsOf } from '../../definition/sinks.ts'
 import { storesOf } from '../../definition/stores.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
-import type { ServiceActivity } from '../../hosting/service-activity.ts'
-import type { ServiceTraffic } from '../../hosting/traffic/service-traffic.ts'
 import type { StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import { undeclaredNote } from '../ids/record-findings.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import { coded, type UnknownReason, type UnknownVerdict } from '../../../../checkers/verdict.ts'
+import type { ActivityRecord } from '../../record/service-record.ts'
+import type { TrafficRecord } from '../../record/traffic-record.ts'
 
 /**
  * Returns why the services did not get to do their work, in which case no finding counts.
@@ -19,7 +19,7 @@ import { coded, type UnknownReason, type UnknownVerdict } from '../../../../chec
 export function whyNotRun(
   run: RunObservation,
   baseline: ServiceBaseline,
-  { traffic, activity }: { readonly traffic: ServiceTraffic; readonly activity: ServiceActivity },
+  { traffic, activity }: { readonly traffic: TrafficRecord; readonly activity: ActivityRecord },
   noneAccepted: UnknownReason | undefined,
 ): UnknownVerdict | undefined {
   const { refusal, failedPrograms } = activity
@@ -42,8 +42,8 @@ export function whyNotRun(
 }
 
 /** Returns a hint, with a trailing space, if consumers began at the end of a topic, as many clients do by default. */
-const lateStartHint = (traffic: ServiceTraffic): string =>
-  [...traffic.beginnings()].some(([partition, offset]) => offset > traffic.shapes.startOf(partition))
+const lateStartHint = (traffic: TrafficRecord): string =>
+  traffic.beganLate
     ? 'they began to read at the end of the topics, after all records (see `trial explain begins-at-end`); '
     : ''
 

@@ -9,9 +9,9 @@ import { resultTopicsOf, type Sinks } from '../../definition/sinks.ts'
 import { storesOf } from '../../definition/stores.ts'
 import { locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
-import type { SinkError, SinkWrite } from '../../hosting/operation-log.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import { isStored } from '../../side-effects.ts'
+import type { SinkError, SinkWrite } from '../../record/writes.ts'
 
 export interface BaselineProblem {
   readonly code:

@@ -6,8 +6,8 @@ import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/names/sink-name.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
-import type { SinkWrite } from '../../hosting/operation-log.ts'
 import type { ReferenceStep } from './reference-runs.ts'
+import type { SinkWrite } from '../../record/writes.ts'
 
 type Order = readonly ReferenceStep[]
 

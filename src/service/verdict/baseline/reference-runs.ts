@@ -3,7 +3,6 @@
  * no faults and one instance of each program, and gets one step (input record or request) at a time: a concurrent run
  * would contain the races that the comparison is to find.
  */
-import { optionalKey } from '../../../../workloads/outside.ts'
 import type { Micros, Millis } from '../../../base/time.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { InputMove } from '../../../config/workload.ts'
@@ -71,8 +70,6 @@ export interface SerialInput {
   readonly idleUs?: Micros | undefined
   readonly move?: InputMove | undefined
 }
-
-export const SERIAL_INPUT = optionalKey<SerialInput>('service-serial-input')
 
 export const hasGaps = (steps: readonly ReferenceStep[] = []): boolean => steps.some(({ gap }) => gap)
 

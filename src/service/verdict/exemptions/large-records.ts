@@ -3,31 +3,26 @@
  * record that a size limit drops is also missing there, and would seem to be filtered. A sink's error about the size
  * tells such a loss from a filter, and from a record that the service rejects as invalid.
  */
-import type { RunToCheck } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import { isSameSink } from '../../../base/names/sink-name.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import { type RunObservation, writesById } from '../observation/observation.ts'
-import type { SinkError } from '../../hosting/operation-log.ts'
 import type { IdExemptions } from '../comparison.ts'
 import type { CheckResult } from '../../../../checkers/contract.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
+import type { SinkError } from '../../record/writes.ts'
+import type { PlanFacts } from '../../../../workloads/contract.ts'
 
-/**
- * Is true if the service does not process a large record in a reference run either, and no size error explains that.
- */
-export const REJECTS_LARGE = new OutsideKey('service-rejects-large-records', () => false)
 export const REJECTED_LARGE = 'the service does not accept the text that makes a record large'
 
 /**
- * Whether the trial is unknown because the service rejects large records. A record within the stated `recordSize` may
+ * Whether the trial of a service that rejects large records is unknown. A record within the stated `recordSize` may
  * be dead-lettered, but dropping it is still a failure.
  */
-export function isUnknownForLargeRecords(service: ResolvedService, { findings }: CheckResult, run: RunToCheck) {
-  const isStated = (run.facts.conditions.recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
+export function isUnknownForLargeRecords(service: ResolvedService, { findings }: CheckResult, facts: PlanFacts) {
+  const isStated = (facts.conditions.recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
   const isDropped = findings[0]?.anomaly === 'never-handled' && !service.allowed.includes('never-handled')
-  return REJECTS_LARGE.in(run.outside) && !(isStated && isDropped)
+  return !(isStated && isDropped)
 }
 
 /** The error codes for excess size of Kafka, HTTP, PostgreSQL and MySQL. */

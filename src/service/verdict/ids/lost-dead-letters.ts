@@ -4,30 +4,24 @@
  * run without faults, the fault must not make it lose the record.
  */
 import { withoutHost } from '../../../../workloads/injection/point-survey.ts'
-import type { RunToCheck } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import { fitsPoint, basePointName } from '../../../config/injection-point.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { Sinks } from '../../definition/sinks.ts'
-import { BROKEN_IDS } from '../../definition/feeds/broken-records.ts'
-import { SENT_WRITES } from '../../hosting/injection/sent-writes.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
 import { lostDeadLetter } from './record-findings.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 type Losses = readonly ServiceFinding<'never-handled'>[]
-
-/** Passes the findings to the verdict, which cannot await the reference runs that they need. */
-export const LOST_DEAD_LETTERS = new OutsideKey<Losses>('service-lost-dead-letters', () => [])
 
 export async function lostDeadLetters(
   definition: ResolvedService,
   run: RunObservation,
-  { facts, outside }: RunToCheck,
+  { facts, input, writePoints }: ServiceRecord,
   references: ReferenceRuns,
 ): Promise<Losses> {
-  const brokenIds = BROKEN_IDS.in(outside)
+  const brokenIds = input.broken
   const targetedPoints = facts.awaitedPoints ?? []
   if (!definition.defaultCheck || brokenIds.size === 0 || run.isStuck || references.withoutFaults === undefined)
     return []
@@ -36,7 +30,7 @@ export async function lostDeadLetters(
   const isDeadLetterSink = (sink: string): boolean => !baselineSinks.has(sink) && sinks.of(sink).role !== 'bookkeeping'
   const isTargeted = (point: string) =>
     targetedPoints.some(one => fitsPoint(withoutHost(point), withoutHost(basePointName(one))))
-  const targetedSinks = [...SENT_WRITES.in(outside)].flatMap(([point, sink]) =>
+  const targetedSinks = writePoints.flatMap(({ point, sink }) =>
     isTargeted(point) && isDeadLetterSink(sink) && !sinks.of(sink).allowed.includes('never-handled') ? sink : [],
   )
   if (targetedSinks.length === 0) return []

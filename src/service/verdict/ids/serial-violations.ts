@@ -28,6 +28,7 @@ import {
   type StepWithSinks,
 } from './changed-sinks.ts'
 import type { CheckedStep } from './check-ids.ts'
+import { rowWritersOf } from '../../record/row-history.ts'
 
 /**
  * @param steps the checked steps of the trial, with their exemptions
@@ -132,7 +133,7 @@ async function repeatsIn(run: RunObservation, { runs }: TrialReferences, sinks: 
       // The equal rows of a table without a key share one list of writers.
       const distinct = new Map(equal.map(({ source }) => [source.row ? JSON.stringify(source.row) : source, source]))
       const writers = [...distinct.values()].flatMap(source => {
-        const ids = source.row ? (run.rowHistory?.writersOf(source) ?? []) : sendersOf(source, run)
+        const ids = source.row ? rowWritersOf(run.rowHistory, source) : sendersOf(source, run)
         return isUpdated && ids.length > 1 ? [] : ids
       })
       return [...groupBy(writers, id => id)].flatMap(([id, { length }]) => (length > 1 ? [[id, length] as const] : []))

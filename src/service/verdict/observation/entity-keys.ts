@@ -11,9 +11,9 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { RECORD_IDS } from '../../../base/names/record-ids.ts'
 import { isSameSink } from '../../../base/names/sink-name.ts'
-import type { SinkWrite } from '../../hosting/operation-log.ts'
 import { idsIn, isStored, type SideEffect } from '../../side-effects.ts'
 import type { ObservedStep, RunObservation } from './observation.ts'
+import type { SinkWrite } from '../../record/writes.ts'
 
 /** By the id of a step, the later steps of its entity that contain it. */
 type Referrers = ReadonlyMap<number, readonly ObservedStep[]>

@@ -8,16 +8,10 @@ import type { ServiceFinding } from '../../service-finding.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../../base/time.ts'
 import { count, duration } from '../../../base/text/words.ts'
 import type { History } from '../../../history/operation.ts'
-import type { RunToCheck } from '../../../../workloads/contract.ts'
-import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
-import type { Crash } from '../../hosting/crashes.ts'
-import { DELAYED_CALLS } from '../../hosting/dependencies/delayed-calls.ts'
-import { BROKEN_IDS } from '../../definition/feeds/broken-records.ts'
 import type { ServiceLimits } from '../../definition/feeds/options.ts'
-import { ROW_WRITES } from '../../hosting/row-writes.ts'
-import { SERVICE_ACTIVITY } from '../../hosting/service-activity.ts'
 import { FIRST_ID } from '../../side-effects.ts'
-import { TRAFFIC } from '../../hosting/traffic/service-traffic.ts'
+import type { Crash, ServiceRecord } from '../../record/service-record.ts'
+import { writesOfRecords } from '../../record/writes.ts'
 
 /** This is longer than a rebalance, or than the retries of a client. */
 const LONG_WAIT_US = msToUs(20_000)
@@ -33,7 +27,7 @@ interface Wait {
   readonly us: Micros
 }
 
-export const baselineNotes = (run: RunToCheck): readonly Note[] =>
+export const baselineNotes = (run: ServiceRecord): readonly Note[] =>
   withoutFaults(run, Infinity).notes.map(note => ({ ...note, isOfBaseline: true }))
 
 /**
@@ -42,7 +36,7 @@ export const baselineNotes = (run: RunToCheck): readonly Note[] =>
  * @param ofBaseline the notes of the run without faults, which are kept if this run has none of their kind
  */
 export function withoutFaults(
-  run: RunToCheck,
+  run: ServiceRecord,
   faultAt: Micros,
   { waitMs, crashes: maxCrashes }: ServiceLimits = {},
   ofBaseline: readonly Note[] = [],
@@ -51,7 +45,7 @@ export function withoutFaults(
   // Added latency is a fault that lasts for the whole run. Jitter lengthens a wait, but excuses no crash.
   const untilUs = latency === undefined ? faultAt : 0
   const wait = longestWait(run, jitter === undefined ? untilUs : 0)
-  const crashes = crashesIn(run.outside, untilUs)
+  const crashes = crashesIn(run, untilUs)
   const own: Note[] = []
   const findings: (ServiceFinding<'consumer-crashed'> | ServiceFinding<'waited-too-long'>)[] = []
   const [first] = crashes
@@ -85,7 +79,7 @@ export function withoutFaults(
         records: [record],
       })
   }
-  const call = DELAYED_CALLS.in(run.outside).longest
+  const call = run.calls.longestWait
   if (call !== undefined && call.us >= NO_TIMEOUT_US) {
     const text = `record ${call.id} waited ${duration(call.us)} for the call ${call.subject}, which got no response`
     const ms = Math.ceil(call.us / US_PER_MS)
@@ -108,32 +102,31 @@ export function withoutFaults(
 }
 
 /** Counts crashes only from the first fetch to the shutdown, since programs that await each other may exit at first. */
-function crashesIn(outside: ReadonlyOutside, untilUs: Micros): readonly Crash[] {
-  const from = TRAFFIC.in(outside)?.lateWork?.firstFetchAt ?? Infinity
-  const { all, concludedAt = Infinity } = SERVICE_ACTIVITY.in(outside).crashes
-  return all.filter(({ time }) => time >= from && time < Math.min(untilUs, concludedAt))
+function crashesIn({ traffic, activity }: ServiceRecord, untilUs: Micros): readonly Crash[] {
+  const from = traffic?.firstFetchAt ?? Infinity
+  const { crashes, concludedAt = Infinity } = activity
+  return crashes.filter(({ time }) => time >= from && time < Math.min(untilUs, concludedAt))
 }
 
 /**
  * Finds the record that waited longest. A record waits from when it is the next in its partition, so the length of a
  * backlog does not count. It is done when it has reached the last of its sinks.
  */
-function longestWait({ history, outside }: RunToCheck, untilUs: Micros): Wait | undefined {
-  const lateWork = TRAFFIC.in(outside)?.lateWork
-  if (lateWork?.firstFetchAt === undefined) return undefined
+function longestWait({ history, traffic, rowWrites, input }: ServiceRecord, untilUs: Micros): Wait | undefined {
+  if (traffic?.firstFetchAt === undefined) return undefined
   const tables = new Map<string, readonly [number, Micros]>()
-  for (const { table, ids, time } of ROW_WRITES.in(outside).ofRecords)
+  for (const { table, ids, time } of writesOfRecords(rowWrites))
     for (const id of ids) if (!tables.has(`${table} ${id}`)) tables.set(`${table} ${id}`, [id, time])
   const doneAt = new Map<number, Micros>()
   // A record that has a side effect before the first fault may have the later ones because of that fault.
-  for (const [id, time] of [...lateWork.arrivals, ...tables.values()].sort((a, b) => a[1] - b[1]))
+  for (const [id, time] of [...traffic.arrivals, ...tables.values()].sort((a, b) => a[1] - b[1]))
     if (time < untilUs || !doneAt.has(id)) doneAt.set(id, Math.min(time, untilUs))
   const freeAt = new Map<string, Micros>()
   let longest: Wait | undefined
   for (const { id, partition, offset, time } of acknowledged(history)) {
     const done = doneAt.get(id)
-    if (done === undefined || BROKEN_IDS.in(outside).has(id)) continue
-    const free = freeAt.get(partition) ?? lateWork.firstFetchAt
+    if (done === undefined || input.broken.has(id)) continue
+    const free = freeAt.get(partition) ?? traffic.firstFetchAt
     freeAt.set(partition, Math.max(free, done))
     const fromUs = Math.max(time, free)
     if (done - fromUs > (longest?.us ?? 0)) longest = { id, partition, offset, fromUs, us: done - fromUs }

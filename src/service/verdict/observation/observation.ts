@@ -1,24 +1,21 @@
 /**
- * Declares the observation of a finished run: the inputs that the services got, and their side effects in
- * tables, topics and HTTP endpoints (sinks). The checks read only this form, for simulated and real processes alike. A
- * "step" is one input record or request. A "serial run" sends one step at a time.
+ * Declares the observation of a run: its record in the terms of the definition. It has the steps (input records and
+ * requests), and their side effects in sinks (tables, topics and HTTP endpoints). A serial run sends one step at a time.
  */
-import { optionalKey, OutsideKey } from '../../../../workloads/outside.ts'
 import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
 import type { Note } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { ClockRange, Micros, Millis } from '../../../base/time.ts'
-import type { BackwardCommit, SinkError, SinkWrite } from '../../hosting/operation-log.ts'
-import type { LoggedError } from '../../hosting/service-activity.ts'
 import type { SideEffect } from '../../side-effects.ts'
-import type { ReadTopic } from '../../hosting/traffic/loaded-topics.ts'
-import type { Stall } from '../../../../checkers/stall.ts'
-import type { RowHistory } from './row-history.ts'
 import type { ExpiredSegment } from '../../../../workloads/user/expired-records.ts'
 import type { Repeater } from '../../../../checkers/evidence/of-services.ts'
 import type { ApiCall } from '../../../../checkers/consistency/calls.ts'
 import type { StepOrigin } from '../../definition/feeds/seeds.ts'
-import type { UnknownReason } from '../../../../checkers/verdict.ts'
+import type { BackwardCommit } from '../../record/offsets.ts'
+import type { SinkError, SinkWrite } from '../../record/writes.ts'
+import type { FinalState, LoggedError, RealTimeEnd, StepInterval } from '../../record/service-record.ts'
+import type { ReadTopic } from '../../record/traffic-record.ts'
+import type { RowChanges } from '../../record/row-history.ts'
 
 /** An input record, as the final read of all partitions (the drain) found it. */
 export interface LoggedInput {
@@ -70,33 +67,7 @@ export interface ObservedStep extends StepOrigin {
   readonly isLarge?: true
 }
 
-/** The time in which a serial run worked on one step. */
-export interface StepInterval {
-  readonly id: number
-  readonly from: Micros
-  readonly until: Micros
-}
-
-/** A run has waited in vain for a commit of these records, which it had sent after the faults of an experiment. */
-export interface CommitWait {
-  readonly ids: readonly number[]
-  readonly waitedMs: Millis
-  readonly endedAt: Micros
-}
-
-/** What only the runtime knows about a run on a real clock, where waiting cannot prove that work is over. */
-export interface RealTimeEnd {
-  /** The steps that were sent before any fault. */
-  readonly faultFree: ReadonlySet<number>
-  /** The service may still get to these steps. */
-  readonly uncommitted: ReadonlySet<number>
-  /** Why the run could not wait for the end of the work. */
-  readonly unknownReason: UnknownReason | undefined
-  readonly stall?: Stall | undefined
-  readonly commitWait?: CommitWait | undefined
-}
-
-export interface RunObservation {
+export interface RunObservation extends FinalState {
   /** The calls of a model-based test. They are present only if the definition has `api`. */
   readonly calls?: readonly ApiCall[]
   readonly steps: readonly ObservedStep[]
@@ -104,24 +75,13 @@ export interface RunObservation {
    * The side effects in which ids are looked for. A row that the trial seeded is not among them, but its changes are.
    */
   readonly effects: readonly SideEffect[]
-  /** The final state: all rows, written records and accepted calls. */
-  readonly state: readonly SideEffect[]
   /** The writes to all sinks, in the order in which they took effect. */
   readonly writes: readonly SinkWrite[]
   readonly errors: readonly SinkError[]
   /** The sink names of the topics that a service reads, so that a record in them is not a final result yet. */
   readonly intermediate: ReadonlySet<string>
-  /** The records that services wrote to intermediate topics which the definition does not list in `writes`. */
-  readonly forwarded?: readonly SideEffect[]
-  /**
-   * Topics in which a missing record proves nothing: those that the drain has not read, those that Kafka Streams caches
-   * and purges, and feeds in which the records of the services cannot be told from the input.
-   */
-  readonly uncheckable?: readonly string[]
   /** Partitions of intermediate topics with records that were not fetched, although others of their topic were. */
   readonly unreadPartitions?: readonly string[]
-  /** Sinks that were written, but are no part of `state`, because the definition does not name them. */
-  readonly undeclared: readonly string[]
   /** The origins of the outside hosts that have received a call. */
   readonly outsideOrigins?: readonly string[]
   /** The lifetimes of the credentials that the service has obtained. */
@@ -162,21 +122,9 @@ export interface RunObservation {
   /** When each step was processed. Empty unless the run was serial. */
   readonly intervals: readonly StepInterval[]
   /** Present only for a serial run that has read the databases after each step. */
-  readonly rowHistory?: RowHistory | undefined
+  readonly rowHistory?: RowChanges | undefined
   readonly realTime?: RealTimeEnd | undefined
 }
-
-type FinalState = Pick<RunObservation, 'state' | 'undeclared' | 'forwarded' | 'uncheckable'>
-
-/** The drain stores the final state here, because later runs reset the databases. */
-export const FINAL_STATE = new OutsideKey<FinalState>('service-final-state', () => ({
-  state: [],
-  undeclared: [],
-}))
-
-export const STEP_INTERVALS = new OutsideKey<StepInterval[]>('service-step-intervals', () => [])
-export const ROW_HISTORY = optionalKey<RowHistory>('service-row-history')
-export const REAL_TIME_END = optionalKey<RealTimeEnd>('service-real-time-end')
 
 /** Groups events by the id of the step during which they happened. Both arguments must be sorted by time. */
 export function byStep<T extends { readonly time: Micros }>(

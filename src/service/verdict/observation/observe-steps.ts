@@ -2,25 +2,19 @@
  * Lists the inputs (steps) of a finished run for the checks. For each record it finds the offset in Kafka and the times
  * of delivery, and for each HTTP request the response. It also marks the inputs that a service need not process.
  */
-import type { RunToCheck } from '../../../../workloads/contract.ts'
-import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
-import { DRAINED_LOG, type FinishedTrial } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { FinishedTrial } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { BROKEN_IDS } from '../../definition/feeds/broken-records.ts'
 import { isFiltered } from '../../definition/feeds/filtered.ts'
-import { TRIAL_FEEDS } from '../../definition/feeds/trial-feeds.ts'
-import { OPERATIONS } from '../../hosting/operation-log.ts'
 import { isAccepted, routeNames } from '../../hosting/requests/http-messages.ts'
-import { REPEATED_REQUESTS, SENT_REQUESTS } from '../../hosting/requests/sent-requests.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
 import type { ObservedStep } from './observation.ts'
-import { EXPIRED_INPUT } from '../../../../workloads/user/expired-records.ts'
-import { REPEATED_EVENTS } from '../../../../workloads/clients/repeated-events.ts'
 import { FIRST_FINAL_ID } from '../../hosting/api/service-api.ts'
 import type { SeededDefinition } from '../../definition/feeds/seeds.ts'
 import { loadedSamplesOf } from '../../definition/feeds/samples/sampled-input.ts'
 import type { FedTopicDefinition } from '../../definition/feeds/definition.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
+import { commitTime, deliveryTimes } from '../../record/offsets.ts'
 
 /** Offsets by `topic-partition`. */
 type Offsets = ReadonlyMap<string, number>
@@ -40,27 +34,22 @@ export interface ReadPositions {
 
 export function observeSteps(
   definition: ResolvedService & SeededDefinition,
-  run: RunToCheck,
+  run: ServiceRecord,
   positions: ReadPositions,
 ): readonly ObservedStep[] {
-  const { outside } = run
-  const log = DRAINED_LOG.in(outside).records
-  const feeds = TRIAL_FEEDS.in(outside)
-  const unchecked = new Set([...BROKEN_IDS.in(outside), ...(feeds?.uncheckedSteps ?? [])])
-  const before = (offsets: Offsets) => idsBefore(offsets, log, id => feeds?.origins.get(id)?.follows !== undefined)
+  const { log, input } = run
+  const unchecked = new Set([...input.broken, ...input.unchecked])
+  const before = (offsets: Offsets) => idsBefore(offsets, log, id => input.origins.get(id)?.follows !== undefined)
   const byAll = before(positions.beginnings)
   const bySome = before(positions.latestBeginnings)
-  const steps = [
-    ...recordSteps(definition, run, log, positions),
-    ...requestSteps(definition, run, before(positions.resets)),
-  ]
+  const steps = [...recordSteps(definition, run, positions), ...requestSteps(definition, run, before(positions.resets))]
   const all = steps.map((step): ObservedStep => ({
     ...step,
-    ...(feeds?.origins.get(step.id) ?? definition.originOf?.(step.source, step.id)),
-    kind: step.request === undefined ? feeds?.stepKinds.get(step.id) : undefined,
+    ...(input.origins.get(step.id) ?? definition.originOf?.(step.source, step.id)),
+    kind: step.request === undefined ? input.kinds.get(step.id) : undefined,
     checks: unchecked.has(step.id) ? 'none' : step.checks,
-    ...(feeds?.largeSteps.has(step.id) && { isLarge: true }),
-    repeatedBy: repeaterOf(step, outside),
+    ...(input.large.has(step.id) && { isLarge: true }),
+    repeatedBy: repeaterOf(step, run),
     missedBy: byAll.has(step.id) ? 'all' : bySome.has(step.id) ? 'some' : undefined,
   }))
   return all.map(step => ({
@@ -76,18 +65,19 @@ function missedByOffset({ record }: ObservedStep, positions: ReadPositions): Obs
   return isBefore(positions.beginnings) ? 'all' : isBefore(positions.latestBeginnings) ? 'some' : undefined
 }
 
-function repeaterOf({ id, record, deliveries }: ObservedStep, outside: ReadonlyOutside): ObservedStep['repeatedBy'] {
-  if (record === undefined)
-    return [...REPEATED_REQUESTS.in(outside).values()].some(one => one.id === id) ? 'caller' : undefined
-  if (REPEATED_EVENTS.in(outside).hasCopy(id - FIRST_ID)) return 'upstream'
-  const rewoundAt = OPERATIONS.in(outside).rewoundAt.get(partitionName(record.topic, record.partition)) ?? Infinity
+function repeaterOf(
+  { id, record, deliveries }: ObservedStep,
+  { input, offsets }: ServiceRecord,
+): ObservedStep['repeatedBy'] {
+  if (record === undefined) return input.repeatedRequests.has(id) ? 'caller' : undefined
+  if (input.repeatedRecords.has(id)) return 'upstream'
+  const rewoundAt = offsets.rewoundAt.get(partitionName(record.topic, record.partition)) ?? Infinity
   return deliveries.some(time => time > rewoundAt) ? 'operator' : undefined
 }
 
 function recordSteps(
   { feeds }: ResolvedService,
-  { history, facts, outside }: RunToCheck,
-  log: Log,
+  { history, facts, log, input, offsets }: ServiceRecord,
   { resets, stuckAt }: ReadPositions,
 ): readonly ObservedStep[] {
   const sent = new Map<number, string>()
@@ -121,10 +111,9 @@ function recordSteps(
     if (record === undefined)
       return { ...step, deliveries: [], checks: mayReadAborted && !step.isAcknowledged ? 'none' : step.checks }
     const partition = partitionName(record.topic, record.partition)
-    const deliveries = OPERATIONS.in(outside).deliveriesOf(partition, record.offset)
+    const deliveries = deliveryTimes(offsets, partition, record.offset)
     // A group whose offsets have expired begins after the records that it had handled, but has not skipped them.
-    const isDone =
-      deliveries.length > 0 && record.offset <= (EXPIRED_INPUT.in(outside).get(partition)?.at(-1)?.offset ?? -1)
+    const isDone = deliveries.length > 0 && record.offset <= (input.expiredUpTo.get(partition) ?? -1)
     return {
       ...step,
       record,
@@ -132,7 +121,7 @@ function recordSteps(
       headers,
       timestamp,
       deliveries,
-      committedAt: OPERATIONS.in(outside).committedAt(partition, record.offset),
+      committedAt: commitTime(offsets, partition, record.offset),
       resetTo: !isDone && record.offset < (resets.get(partition) ?? 0) ? resets.get(partition) : undefined,
       isWaiting: stuckAt !== undefined && record.offset >= (stuckAt.get(partition) ?? 0),
     }
@@ -142,13 +131,13 @@ function recordSteps(
 /** @param resets by id, the offset to which a group was reset past a record that one service wrote for another */
 function requestSteps(
   { requests = [], api }: ResolvedService,
-  { history, outside }: RunToCheck,
+  { history, input }: ServiceRecord,
   resets: ReadonlyMap<number, number>,
 ): readonly ObservedStep[] {
   const routes = routeNames(requests)
   const invoked = history.filter(({ type, f }) => type === 'invoke' && f === 'request')
   const sentAt = new Map(invoked.map(({ value, time }) => [(value as readonly [string, number])[1], time]))
-  const planned = [...SENT_REQUESTS.in(outside).values()].filter(({ id }) => id < FIRST_FINAL_ID)
+  const planned = input.requests.filter(({ id }) => id < FIRST_FINAL_ID)
   return planned.map(request => {
     const { id, route, key, response } = request
     const { checked = true, times = {} } = (key === undefined && requests[routes.indexOf(route)]) || {}

@@ -25,7 +25,7 @@ export interface StateRow {
   readonly lastPosition?: number
 }
 
-export type RunState = ReadonlyMap<string, readonly StateRow[]>
+export type RowsBySink = ReadonlyMap<string, readonly StateRow[]>
 
 /** The items of a list share one column, such as `lines[].cents`. */
 export const ITEM_SEPARATOR = ', '
@@ -117,7 +117,7 @@ export function itemsOf({ source, ids, unnamed = [] }: StateRow): readonly State
   return lines.some(line => line.ids.length > 1) ? [] : lines
 }
 
-export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'>, sinks: Sinks): RunState {
+export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'>, sinks: Sinks): RowsBySink {
   const sent = new Set(steps.map(({ id }) => id))
   const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
   const rowOf = (source: SideEffect): StateRow => {

@@ -8,11 +8,11 @@
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
 import { NO_TIMERS, originOf, type TimerEvidence } from '../../../history/write-origin.ts'
-import type { SinkWrite } from '../../hosting/operation-log.ts'
 import type { SideEffect } from '../../side-effects.ts'
 import { entityStepsIn, numbersOf } from './entity-effects.ts'
 import { byStep, type ObservedStep, type RunObservation } from './observation.ts'
 import { inputFields } from './rows.ts'
+import type { SinkWrite } from '../../record/writes.ts'
 
 type SerialRun = Pick<RunObservation, 'steps' | 'intervals'>
 

@@ -11,7 +11,7 @@ export const checkOrder: Check = ({ definition, trial, run, steps, baseline, sin
   const isKnownResult = (sink: string): boolean =>
     isResult(sink) && (baseline.used.includes(sink) || sinks.of(sink).entry !== undefined)
   const { findings, risks, pairs, pairsBySink } = checkKeyOrder(definition, trial, isResult)
-  const sequences = recordSequences({ ...definition, ordered: true }, trial.outside)
+  const sequences = recordSequences({ ...definition, ordered: true }, trial.log, trial.input.broken)
   const split = checkSplitKeys(definition, run, sequences, isKnownResult)
   const hasOrder = orderedFeedsOf(definition).length > 0 || steps.some(step => step.request && step.isRequired)
   return {

@@ -22,12 +22,9 @@ import type { AllowedDamage } from '../../../../checkers/exemptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import type { RunToCheck } from '../../../../workloads/contract.ts'
-import type { Outside, ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
 import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../definition/feeds/options.ts'
-import { ROW_WRITES, type RowWrite, tableOf } from '../../hosting/row-writes.ts'
-import { idsIn, isStored, type SideEffect, SIDE_EFFECTS } from '../../side-effects.ts'
+import { idsIn, isStored, type SideEffect } from '../../side-effects.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import {
   type OrderedStep,
@@ -37,6 +34,8 @@ import {
   type Sequence,
   sourcesOfSteps,
 } from './ordered-steps.ts'
+import { type RowWrite, tableOf, writesOfRecords } from '../../record/writes.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 export const OUT_OF_ORDER = 'out-of-order'
 
@@ -50,6 +49,8 @@ interface OrderedEffect {
   /** It is absent for a write to a database. */
   readonly sideEffect?: SideEffect
 }
+
+type Written = Pick<ServiceRecord, 'effects' | 'rowWrites'>
 
 interface Pair {
   readonly earlier: OrderedStep
@@ -74,13 +75,13 @@ export interface KeyOrder {
  * Returns the side effects, in the order in which they happened within each scope. No sorting is needed, because calls
  * are recorded as they take effect, and each partition is read in offset order at the end of the trial.
  */
-function effectsIn(outside: ReadonlyOutside): readonly OrderedEffect[] {
-  const sent = SIDE_EFFECTS.in(outside).flatMap(sideEffect => {
+function effectsIn({ effects, rowWrites }: Written): readonly OrderedEffect[] {
+  const sent = effects.flatMap(sideEffect => {
     const { sink, name = '', text } = sideEffect
     const scope = sink.startsWith('topic ') ? name.replace(/ at offset.*/, '') : sink
     return isStored(sink) ? [] : [{ sink, scope, ids: idsIn(text), sideEffect }]
   })
-  const rows = ROW_WRITES.in(outside).ofRecords.flatMap(({ table, ids, time, hasChanged }) =>
+  const rows = writesOfRecords(rowWrites).flatMap(({ table, ids, time, hasChanged }) =>
     hasChanged ? [{ sink: isStored(table) ? table : `table ${table}`, scope: `table ${table}`, ids, time }] : [],
   )
   return [...sent, ...rows]
@@ -105,16 +106,16 @@ function orderingKeyOf({ position, fields, row }: SideEffect, key: string): stri
 /** @param isResult tells the sinks that hold results from those for dead letters, bookkeeping or other programs */
 export function checkKeyOrder(
   definition: WithFeeds,
-  { history, facts, outside }: RunToCheck,
+  trial: ServiceRecord,
   isResult = (_sink: string): boolean => true,
 ): KeyOrder {
   const feeds = orderedFeedsOf(definition).map(({ name }) => name)
   const routes = orderedRoutesOf(definition)
-  const hasOrderedCondition = feeds.length === 0 && facts.conditions.ordered !== undefined
+  const hasOrderedCondition = feeds.length === 0 && trial.facts.conditions.ordered !== undefined
   const isDeclaredOrdered = ({ route, position }: OrderedStep): boolean =>
     route === undefined ? feeds.includes(position!.topic) : routes.includes(route)
   const checksAllFeeds = hasOrderedCondition || definition.conditions?.ordered !== false
-  const sources = sourcesOfSteps(definition, outside)
+  const sources = sourcesOfSteps(definition, trial)
   const orderingKeyIn = (sideEffect: SideEffect | undefined, step: OrderedStep): string | undefined => {
     // Kafka keeps order only per key, so the output records of requests are compared only if their keys are equal.
     if (step.route !== undefined && sideEffect?.position !== undefined && isDeclaredOrdered(step))
@@ -134,16 +135,16 @@ export function checkKeyOrder(
 
   // First find all reorderings: side effects that came too early, and rows that an older step has overwritten.
   const sequences = [
-    ...recordSequences(checksAllFeeds ? { ...definition, ordered: true } : definition, outside),
-    ...requestSequences(definition, outside, history),
+    ...recordSequences(checksAllFeeds ? { ...definition, ordered: true } : definition, trial.log, trial.input.broken),
+    ...requestSequences(definition, trial),
   ]
   const isSorted = (steps: Sequence): boolean => steps.slice(1).every((step, index) => steps[index]!.from <= step.from)
   invariant(sequences.every(isSorted), 'the steps of a key are in the order of the input')
-  const effects = effectsIn(outside)
+  const effects = effectsIn(trial)
   const { overtaken, pairs } = compareEffects(sequences, effects, (effect, step) =>
     isOwnResult(effect, step) ? step.key : orderingKeyIn(effect.sideEffect, step),
   )
-  const stale = overwrittenTables(sequences, outside).flatMap(({ row, survivor, superseded }): Reordering[] => {
+  const stale = overwrittenTables(sequences, trial).flatMap(({ row, survivor, superseded }): Reordering[] => {
     const newer = superseded.findLast(one => precedes(survivor.step, one.step))
     if (newer === undefined || orderingKeyIn(row, survivor.step) === undefined) return []
     const writes = { place: row.sink, times: [newer.write.time, survivor.write.time], isOverwrite: true } as const
@@ -233,12 +234,12 @@ interface Overwritten {
 }
 
 /** Finds, for each key, the tables in which its steps have overwritten each other. */
-function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOutside): Overwritten[] {
+function overwrittenTables(sequences: readonly Sequence[], { effects, rowWrites }: Written): Overwritten[] {
   if (sequences.length === 0) return []
-  const { ofRecords: committed } = ROW_WRITES.in(outside)
+  const committed = writesOfRecords(rowWrites)
   return [...new Set(committed.flatMap(({ table, overwrites }) => (overwrites ? [table] : [])))].flatMap(table => {
     const rows = new Map<number, SideEffect>()
-    for (const sideEffect of SIDE_EFFECTS.in(outside))
+    for (const sideEffect of effects)
       if (tableOf(sideEffect.sink) === table && sideEffect.row !== undefined)
         for (const id of idsIn(sideEffect.text)) rows.set(id, sideEffect)
     const last = new Map<number, RowWrite>()
@@ -260,18 +261,17 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
 }
 
 /**
- * Adds a side effect for each record that another record with the same key has superseded in a table. The id of such a
- * record is not in the table, so the verdict would otherwise report the record as lost.
+ * Returns a side effect for each record that another record with the same key has superseded in a table. The id of such
+ * a record is not in the table, so the verdict would otherwise report the record as lost.
  */
-export function addOverwrittenEffects(definition: WithFeeds, outside: Outside): void {
-  for (const { row, survivor, superseded } of overwrittenTables(recordSequences(definition, outside), outside))
-    for (const { step } of superseded)
-      SIDE_EFFECTS.of(outside).push({
-        sink: row.sink,
-        text: String(step.id),
-        name: `overwritten by ${survivor.step.id}`,
-      })
-}
+export const overwrittenEffects = (sequences: readonly Sequence[], written: Written): readonly SideEffect[] =>
+  overwrittenTables(sequences, written).flatMap(({ row, survivor, superseded }) =>
+    superseded.map(({ step }) => ({
+      sink: row.sink,
+      text: String(step.id),
+      name: `overwritten by ${survivor.step.id}`,
+    })),
+  )
 
 /** Describes the reordering in a sentence without a full stop. */
 function textOf({ earlier, later, writes: { place: sink, isOverwrite } }: Reordering): string {

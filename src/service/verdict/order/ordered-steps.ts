@@ -3,18 +3,16 @@
  * records of a key are ordered by their offsets. Among the requests about one entity, such as an order or an account, a
  * request precedes another if it was acknowledged before the other was sent.
  */
-import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
-import { DRAINED_LOG } from '../../../../workloads/user/scripts/finished-trial.ts'
 import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import type { History, Json } from '../../../history/operation.ts'
-import { BROKEN_IDS } from '../../definition/feeds/broken-records.ts'
+import type { Json } from '../../../history/operation.ts'
 import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../definition/feeds/options.ts'
 import { fieldsOfSample, SHARED_NUMBERS } from '../../definition/feeds/samples/sample-fields.ts'
 import { loadedSamplesOf } from '../../definition/feeds/samples/sampled-input.ts'
-import { sentRequests } from '../../hosting/requests/sent-requests.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import { FIRST_ENTITY, hasNumber } from '../../definition/variants/field-values.ts'
+import type { FinishedTrial } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 export interface OrderedStep {
   readonly id: number
@@ -37,9 +35,9 @@ export type Sequence = readonly OrderedStep[]
 export const precedes = (one: OrderedStep, other: OrderedStep): boolean => one.until < other.from
 
 /** Returns the feed or the route of each step, by its id. A copy in another feed does not change it. */
-export function sourcesOfSteps({ feeds }: WithFeeds, outside: ReadonlyOutside): ReadonlyMap<number, string> {
-  const sources = new Map(sentRequests(outside).map(({ id, route }) => [id, route]))
-  for (const [name, records] of Object.entries(feeds.length === 0 ? {} : DRAINED_LOG.in(outside).records)) {
+export function sourcesOfSteps({ feeds }: WithFeeds, { input, log }: ServiceRecord): ReadonlyMap<number, string> {
+  const sources = new Map(input.requests.map(({ id, route }) => [id, route]))
+  for (const [name, records] of Object.entries(feeds.length === 0 ? {} : log)) {
     const topic = name.slice(0, name.lastIndexOf('-'))
     for (const { id } of feeds.some(feed => feed.name === topic) ? records : [])
       if (typeof id === 'number' && !sources.has(FIRST_ID + id)) sources.set(FIRST_ID + id, topic)
@@ -48,11 +46,15 @@ export function sourcesOfSteps({ feeds }: WithFeeds, outside: ReadonlyOutside): 
 }
 
 /** Returns the records of each key in the ordered feeds. A record that is in the log twice counts once. */
-export function recordSequences(definition: WithFeeds, outside: ReadonlyOutside): readonly Sequence[] {
+export function recordSequences(
+  definition: WithFeeds,
+  log: FinishedTrial['log'],
+  brokenIds: ReadonlySet<number>,
+): readonly Sequence[] {
   const topics = new Set(orderedFeedsOf(definition).map(({ name }) => name))
-  const seen = new Set(BROKEN_IDS.in(outside))
+  const seen = new Set(brokenIds)
   const byKey = new Map<string, OrderedStep[]>()
-  for (const [name, records] of Object.entries(topics.size === 0 ? {} : DRAINED_LOG.in(outside).records)) {
+  for (const [name, records] of Object.entries(topics.size === 0 ? {} : log)) {
     const dash = name.lastIndexOf('-')
     const topic = name.slice(0, dash)
     const partition = Number(name.slice(dash + 1))
@@ -68,12 +70,12 @@ export function recordSequences(definition: WithFeeds, outside: ReadonlyOutside)
 }
 
 /** Returns the requests of each entity. Requests without a known entity count only if `ordered` names their route. */
-export function requestSequences(definition: WithFeeds, outside: ReadonlyOutside, history: History): Sequence[] {
+export function requestSequences(definition: WithFeeds, { history, input }: ServiceRecord): Sequence[] {
   const historyIndexes = (type: string): ReadonlyMap<Json | undefined, number> =>
     new Map(
       history.flatMap(one => (one.f === 'request' && one.type === type ? [[(one.value as Json[])[1], one.index]] : [])),
     )
-  const requests = sentRequests(outside)
+  const requests = input.requests
   if (requests.length === 0) return []
   const sent = historyIndexes('invoke')
   const acknowledged = historyIndexes('ok')

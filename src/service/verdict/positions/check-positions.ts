@@ -8,24 +8,24 @@
  * 2. Its next commit named only orders-1. That is a risk (omitted-partitions.ts).
  * 3. The successor has a new group id. That is a risk if it repeats their writes (reread-records.ts).
  */
+import { readingsOf } from '../../record/account.ts'
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
-import type { RunToCheck } from '../../../../workloads/contract.ts'
-import { DRAINED_LOG, type UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import { msToUs } from '../../../base/time.ts'
 import { count } from '../../../base/text/words.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { OPERATIONS } from '../../hosting/operation-log.ts'
-import { TRAFFIC } from '../../hosting/traffic/service-traffic.ts'
 import { checkDamage, type Damage } from '../acceptance/allowed-damage.ts'
 import type { Check } from '../check.ts'
 import { SKIPPED_BY_NEW_GROUP } from '../ids/record-findings.ts'
-import { type ConsumerRun, deliveredAt, idOf, topicOf, type UnexplainedRecords } from './consumer-run.ts'
+import { type ConsumerRun, deliveredAt, idOf, type UnexplainedRecords } from './consumer-run.ts'
 import { skippedRecords, whyStartedAtEnd } from './skipped-records.ts'
 import { omittedRecords } from './omitted-partitions.ts'
 import { repeatedRecords, whyRewound } from './reread-records.ts'
+import { topicOf } from '../../record/offsets.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 type Definition = Pick<ResolvedService, 'feeds' | 'allowed' | 'defaultCheck'>
 
@@ -43,14 +43,14 @@ export const checkPositions: Check = ({ definition, trial, run, baseline }) => {
 /** Collects from a finished trial what the checks of this folder need. */
 export function consumerRunOf(
   { feeds }: Definition,
-  { history, facts: { conditions }, outside }: RunToCheck,
+  { history, facts: { conditions }, traffic, log, offsets }: ServiceRecord,
   { writes = [], usuallyCommits = true }: Partial<Pick<ConsumerRun, 'writes' | 'usuallyCommits'>> = {},
 ): ConsumerRun {
   return {
-    account: TRAFFIC.in(outside)!.account,
-    log: DRAINED_LOG.in(outside).records,
+    account: traffic!.account,
+    log,
     // After an operator has reset the group, all work is repeated with a reason.
-    writes: writes.filter(({ time }) => [...OPERATIONS.in(outside).rewoundAt.values()].every(at => time < at)),
+    writes: writes.filter(({ time }) => [...offsets.rewoundAt.values()].every(at => time < at)),
     history,
     feeds: feeds.map(({ name }) => name),
     latencyUs: msToUs((conditions.latency ?? 0) + (conditions.jitter ?? 0)),
@@ -113,7 +113,7 @@ function damageOf(limit: Damage['limit'], all: readonly UnexplainedRecords[]): r
 export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => UserFinding {
   const omitted = new Map<string, readonly UnexplainedRecords[]>()
   const whyRedelivered = (partition: string, offset: number): AccountEvidence | undefined => {
-    const readings = run.account.readingsOf(partition)
+    const readings = readingsOf(run.account, partition)
     const [, ...redeliveries] = readings.filter(one => deliveredAt(one, offset) !== undefined)
     if (redeliveries.length === 0) return undefined
     if (!omitted.has(partition))
@@ -138,7 +138,7 @@ export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => Us
       const account = whyRedelivered(partition, record.offset)
       return account === undefined ? finding : { ...finding, evidence: { ...evidence, account } }
     }
-    const start = run.account.readingsOf(partition).find(({ reset, from }) => reset && from === evidence.beganAt)
+    const start = readingsOf(run.account, partition).find(({ reset, from }) => reset && from === evidence.beganAt)
     if (finding.anomaly !== SKIPPED_BY_NEW_GROUP || start === undefined) return finding
     const { summary, ...account } = whyStartedAtEnd(run, start)
     return {

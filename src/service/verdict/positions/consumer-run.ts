@@ -3,17 +3,18 @@
  * they made for each record. A `Reading` is what one process reads of one partition until its position jumps, as after
  * a seek or a rebalance.
  */
+import { type AccountRecord, endOf, type Reading, readingsOf } from '../../record/account.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { FinishedTrial, LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { History } from '../../../history/operation.ts'
-import type { SinkWrite } from '../../hosting/operation-log.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
-import { type ConsumerAccount, endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
+import type { SinkWrite } from '../../record/writes.ts'
+import { topicOf } from '../../record/offsets.ts'
 
 export interface ConsumerRun {
   /** The fetches and commits of all processes. */
-  readonly account: ConsumerAccount
+  readonly account: AccountRecord
   readonly log: FinishedTrial['log']
   /** The writes to all sinks in the order of their times, including those that changed nothing. */
   readonly writes: readonly Pick<SinkWrite, 'sink' | 'ids' | 'time'>[]
@@ -33,8 +34,6 @@ export interface UnexplainedRecords extends AccountEvidence {
   readonly records: readonly LoggedRecord[]
 }
 
-export const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
-
 export const recordsIn = ({ log }: ConsumerRun, partition: string, from: number, until: number) =>
   (log[partition] ?? []).filter(({ offset }) => offset >= from && offset < until)
 
@@ -51,7 +50,7 @@ export const deliveredAt = ({ from, deliveries }: Reading, offset: number): Micr
 
 /** Returns the next reading of the same partition by the same group. */
 export function successorOf({ account }: ConsumerRun, reading: Reading): Reading | undefined {
-  const all = account.readingsOf(reading.partition)
+  const all = readingsOf(account, reading.partition)
   return all.slice(all.indexOf(reading) + 1).find(({ group }) => group === reading.group)
 }
 
@@ -61,7 +60,7 @@ export const ownedUntil = (run: ConsumerRun, reading: Reading): Micros =>
 
 /** Returns the earlier readings of the partition by the same program that have got records. */
 export function readingsBefore({ account }: ConsumerRun, reading: Reading): readonly Reading[] {
-  const all = account.readingsOf(reading.partition)
+  const all = readingsOf(account, reading.partition)
   return all
     .slice(0, all.indexOf(reading))
     .filter(one => one.reader.program === reading.reader.program && endOf(one) > one.from)

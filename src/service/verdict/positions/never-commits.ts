@@ -1,19 +1,19 @@
 /**
  * Detects a consumer group that never commits offsets, and so reads its topics again at each start. That differs from
  * redelivering the records that were in flight. It is a separate anomaly, so that `allowed: ['handled-twice']` does not
- * hide it. A `Reading` is what one process reads of one partition until its position jumps, and the `ConsumerAccount`
+ * hide it. A `Reading` is what one process reads of one partition until its position jumps, and the `AccountRecord`
  * holds the readings and commits of all processes.
  */
+import { type AccountRecord, type Reading, readingsOf } from '../../record/account.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { type StoreName, storesOf } from '../../definition/stores.ts'
-import type { ServiceTraffic } from '../../hosting/traffic/service-traffic.ts'
-import type { ConsumerAccount, Reading } from '../../hosting/traffic/consumer-account.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
 import { withAnomaly } from '../ids/id-findings.ts'
 import { OFFSET_STORE_GRACE_US } from './reread-records.ts'
+import type { TrafficRecord } from '../../record/traffic-record.ts'
 
 /**
  * Returns one finding if a process has started a partition from its beginning, and has repeated its first record and at
@@ -21,7 +21,7 @@ import { OFFSET_STORE_GRACE_US } from './reread-records.ts'
  */
 export function findNeverCommits(
   verdict: Pick<DefaultVerdict, 'findings' | 'acceptedRepeats'>,
-  { account, shapes: logShapes }: Pick<ServiceTraffic, 'account' | 'shapes'>,
+  { account, firstRecords }: Pick<TrafficRecord, 'account' | 'firstRecords'>,
   { allowed, postgres, sqlite, ...stores }: Pick<ResolvedService, 'allowed' | 'postgres' | 'sqlite' | StoreName>,
   baseline: ServiceBaseline,
 ): readonly UserFinding[] {
@@ -34,7 +34,10 @@ export function findNeverCommits(
     postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? 0 : OFFSET_STORE_GRACE_US
   for (const reading of account.readings.filter(({ isAtLogStart }) => isAtLogStart)) {
     const { partition } = reading
-    const end = Math.max(0, ...account.readingsOf(partition).map(other => offsetReachedBefore(reading, other, delayUs)))
+    const end = Math.max(
+      0,
+      ...readingsOf(account, partition).map(other => offsetReachedBefore(reading, other, delayUs)),
+    )
     const repeated = new Map(
       findings.flatMap(finding => {
         const record = finding.anomaly === 'handled-twice' ? finding.records?.[0] : undefined
@@ -43,7 +46,7 @@ export function findNeverCommits(
         return wasDoneBefore ? [[record.offset, finding] as const] : []
       }),
     )
-    const first = repeated.get(logShapes.nextRecord(partition, 0))
+    const first = repeated.get(firstRecords.get(partition)!)
     if (first === undefined || repeated.size < 2) continue
     const because =
       `No process ever asked to commit an offset, and one began ${partition} anew: ${repeated.size} records that ` +
@@ -53,11 +56,11 @@ export function findNeverCommits(
   return []
 }
 
-const isFirstOfItsProcess = (reading: Reading, account: ConsumerAccount): boolean =>
-  account.readingsOf(reading.partition).find(({ reader }) => reader === reading.reader) === reading
+const isFirstOfItsProcess = (reading: Reading, account: AccountRecord): boolean =>
+  readingsOf(account, reading.partition).find(({ reader }) => reader === reading.reader) === reading
 
 /** A process that has begun in the middle of a partition has remembered its position, even without a commit. */
-const keepsOffsets = (account: ConsumerAccount): boolean =>
+const keepsOffsets = (account: AccountRecord): boolean =>
   account.hasCommits || account.readings.some(reading => !reading.isAtLogStart && isFirstOfItsProcess(reading, account))
 
 /**

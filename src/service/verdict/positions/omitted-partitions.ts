@@ -7,8 +7,8 @@
  * 2. It is killed two seconds after the write, and no fault has delayed its handler. The record was omitted.
  * 3. It is killed right after the write. Its handler may not have returned yet, so that is no omission.
  */
+import { type Commit, endOf, isReassigned, membersOf, type Reading, readingsOf } from '../../record/account.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
-import { type Commit, endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
 import {
   type ConsumerRun,
   deliveredAt,
@@ -17,10 +17,10 @@ import {
   hasSingleGroup,
   recordsIn,
   successorOf,
-  topicOf,
   type UnexplainedRecords,
   writesForRecord,
 } from './consumer-run.ts'
+import { topicOf } from '../../record/offsets.ts'
 
 /** A handler returns within this time after its last write, if no fault or condition delays the response. */
 const HANDLER_RETURN_US = msToUs(1_000)
@@ -77,13 +77,13 @@ function hasToCommit({ account }: ConsumerRun, reading: Reading, offset: number,
   const { partition, beganAt } = reading
   const covers = ({ group, offsets, time, isStored }: Commit): boolean =>
     isStored && group === reading.group && time >= beganAt && time <= at && (offsets.get(partition) ?? 0) > offset
-  return !account.isReassigned(reading, at) && !account.membersOf(reading.group).some(one => one.commits.some(covers))
+  return !isReassigned(account, reading, at) && !membersOf(account, reading.group).some(one => one.commits.some(covers))
 }
 
 /** Returns the process's commits until its next reading of the partition, including those that Kafka has refused. */
 function commitsDuring({ account }: ConsumerRun, reading: Reading): readonly Commit[] {
   const { reader, partition, group, beganAt } = reading
-  const ofProcess = account.readingsOf(partition).filter(one => one.reader === reader)
+  const ofProcess = readingsOf(account, partition).filter(one => one.reader === reader)
   const until = ofProcess[ofProcess.indexOf(reading) + 1]?.beganAt ?? Infinity
   return reader.commits.filter(one => one.group === group && one.time >= beganAt && one.time <= until)
 }

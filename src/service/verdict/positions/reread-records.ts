@@ -3,11 +3,11 @@
  * at each start, or never commits. That is harmless if it only rebuilds the memory of a process, so it counts only if
  * writes are repeated. A `Reading` is what one process reads of one partition until its position jumps.
  */
+import { endOf, membersOf, type Reading, readingsOf } from '../../record/account.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { msToUs } from '../../../base/time.ts'
-import { endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
 import {
   type ConsumerRun,
   deliveredAt,
@@ -15,10 +15,10 @@ import {
   hasSingleGroup,
   readingsBefore,
   recordsIn,
-  topicOf,
   type UnexplainedRecords,
   writesForRecord,
 } from './consumer-run.ts'
+import { topicOf } from '../../record/offsets.ts'
 
 /** A process that stores its offsets outside Kafka has done so within this time after its work. */
 export const OFFSET_STORE_GRACE_US = msToUs(10_000)
@@ -28,20 +28,18 @@ const MAX_HANDLING_US = msToUs(10_000)
 const writesFor = (run: ConsumerRun, partition: string, record: LoggedRecord) =>
   run.writesByContent?.(topicOf(partition), record) ?? writesForRecord(run, partition, record)
 
-const isOnlyMember = ({ account }: ConsumerRun, { group }: Reading): boolean => account.membersOf(group).length === 1
+const isOnlyMember = ({ account }: ConsumerRun, { group }: Reading): boolean => membersOf(account, group).length === 1
 
 /** Whether another process of the program has read the partition before, and each of the two has a group to itself. */
 export const hasNewGroup = (run: ConsumerRun, reading: Reading): boolean =>
   isOnlyMember(run, reading) &&
-  run.account
-    .readingsOf(reading.partition)
-    .some(
-      other =>
-        other.beganAt <= reading.beganAt &&
-        other.reader !== reading.reader &&
-        other.reader.program === reading.reader.program &&
-        isOnlyMember(run, other),
-    )
+  readingsOf(run.account, reading.partition).some(
+    other =>
+      other.beganAt <= reading.beganAt &&
+      other.reader !== reading.reader &&
+      other.reader.program === reading.reader.program &&
+      isOnlyMember(run, other),
+  )
 
 /**
  * Returns why the reading starts at an earlier offset than it should, or undefined if the group's offset explains it.
@@ -88,9 +86,9 @@ export function repeatedRecords(run: ConsumerRun, reading: Reading): Unexplained
 
 /** Whether this reading has written the record to a sink again. Each write must follow a delivery closely. */
 function isRepeatedBy(run: ConsumerRun, reading: Reading, record: LoggedRecord): boolean {
-  const deliveringReadings = run.account
-    .readingsOf(reading.partition)
-    .filter(one => deliveredAt(one, record.offset) !== undefined)
+  const deliveringReadings = readingsOf(run.account, reading.partition).filter(
+    one => deliveredAt(one, record.offset) !== undefined,
+  )
   const others = deliveringReadings.filter(
     one => !hasSingleGroup(one) || (one.group !== reading.group && !isOnlyMember(run, one)),
   )

@@ -5,16 +5,10 @@
  */
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { Operation } from '../../../history/operation.ts'
-import { endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
-import {
-  type ConsumerRun,
-  hasSingleGroup,
-  readingsBefore,
-  recordsIn,
-  topicOf,
-  type UnexplainedRecords,
-} from './consumer-run.ts'
+import { type ConsumerRun, hasSingleGroup, readingsBefore, recordsIn, type UnexplainedRecords } from './consumer-run.ts'
 import { hasNewGroup } from './reread-records.ts'
+import { endAtJoinOf, endOf, type Reading } from '../../record/account.ts'
+import { topicOf } from '../../record/offsets.ts'
 
 /** Returns the source location, such as `billing.ts:48`, at which the process subscribed to the topic. */
 const subscribeLocationOf = ({ reader, partition }: Reading): string | null =>
@@ -26,7 +20,7 @@ const subscribeLocationOf = ({ reader, partition }: Reading): string | null =>
  */
 export function skippedRecords(run: ConsumerRun, reading: Reading): UnexplainedRecords | undefined {
   const { reader, partition, group, from, committed = -1, beganAt: time } = reading
-  const endAtJoin = run.account.endAtJoin(reading) ?? Infinity
+  const endAtJoin = endAtJoinOf(run.account, reading) ?? Infinity
   if (from <= Math.max(endAtJoin, committed) || !hasSingleGroup(reading)) return undefined
   const earlierEnds = readingsBefore(run, reading).flatMap(earlier => (earlier.group === group ? endOf(earlier) : []))
   const records = recordsIn(run, partition, Math.max(endAtJoin, committed, ...earlierEnds), from)

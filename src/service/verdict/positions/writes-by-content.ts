@@ -3,12 +3,10 @@
  * call or a produced record belongs to a record if it has a word that only this record of the topic has, and no such
  * word of another record. One that names several records may be a snapshot of the process's memory.
  */
-import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
-import { DRAINED_LOG, type LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
-import { OPERATIONS } from '../../hosting/operation-log.ts'
-import { SIDE_EFFECTS } from '../../side-effects.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 interface Write {
   readonly sink: string
@@ -24,22 +22,22 @@ const wordsOf = (text: string): readonly string[] => [...new Set(text.match(WORD
 const textOf = ({ key, value, headers = {} }: LoggedRecord): string => [key, value, ...Object.values(headers)].join(' ')
 
 /** Returns a function that lists the writes for a record of the topic, in the order of their times. */
-export function writesByContent(outside: ReadonlyOutside): (topic: string, record: LoggedRecord) => readonly Write[] {
+export function writesByContent(run: ServiceRecord): (topic: string, record: LoggedRecord) => readonly Write[] {
   const byTopic = new Map<string, ReadonlyMap<LoggedRecord | undefined, readonly Write[]>>()
   return (topic, record) => {
-    if (!byTopic.has(topic)) byTopic.set(topic, writesByRecord(outside, topic))
+    if (!byTopic.has(topic)) byTopic.set(topic, writesByRecord(run, topic))
     return byTopic.get(topic)!.get(record) ?? []
   }
 }
 
-function writesByRecord(outside: ReadonlyOutside, topic: string) {
+function writesByRecord(run: ServiceRecord, topic: string) {
   // A word that several records share maps to undefined.
   const recordOfWord = new Map<string, LoggedRecord | undefined>()
-  for (const [partition, records] of Object.entries(DRAINED_LOG.in(outside).records))
+  for (const [partition, records] of Object.entries(run.log))
     for (const record of partition.replace(/-\d+$/, '') === topic ? records : [])
       for (const word of wordsOf(textOf(record))) recordOfWord.set(word, recordOfWord.has(word) ? undefined : record)
   return groupBy(
-    writesIn(outside).filter(({ sink }) => sink !== `topic ${topic}`),
+    writesIn(run).filter(({ sink }) => sink !== `topic ${topic}`),
     ({ text }) => {
       const mentioned = new Set(wordsOf(text).flatMap(word => recordOfWord.get(word) ?? []))
       return mentioned.size === 1 ? [...mentioned][0] : undefined
@@ -47,15 +45,14 @@ function writesByRecord(outside: ReadonlyOutside, topic: string) {
   )
 }
 
-function writesIn(outside: ReadonlyOutside): readonly Write[] {
-  const log = DRAINED_LOG.in(outside).records
-  const produced = OPERATIONS.in(outside).writes.flatMap(({ sink, time, stored, recordCount = 1 }) =>
+function writesIn({ log, writes, effects }: ServiceRecord): readonly Write[] {
+  const produced = writes.flatMap(({ sink, time, stored, recordCount = 1 }) =>
     ((stored && log[stored.partition]) ?? [])
       .filter(({ offset }) => offset >= stored!.offset && offset < stored!.offset + recordCount)
       .map(record => ({ sink, time, text: textOf(record) })),
   )
   // The path of a call may name the record, so the calls to a host count as one sink.
-  const calls = SIDE_EFFECTS.in(outside).flatMap(({ sink, process, time, text }) =>
+  const calls = effects.flatMap(({ sink, process, time, text }) =>
     process === undefined || time === undefined ? [] : { sink: sink.split('/', 3).join('/'), time, text },
   )
   return [...produced, ...calls].sort((a, b) => a.time - b.time)

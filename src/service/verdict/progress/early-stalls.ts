@@ -3,30 +3,28 @@
  * table at its start and then leaves the topic, so the trial has not waited for it. If the baseline shows that its
  * program keeps reading the topic, the trial is repeated with that wait.
  */
-import type { ControlRuns, RunToCheck } from '../../../../workloads/contract.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { SERVICE_ACTIVITY } from '../../hosting/service-activity.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
-import { MUST_FOLLOW } from '../../hosting/traffic/loaded-topics.ts'
-import { TRAFFIC } from '../../hosting/traffic/service-traffic.ts'
 import { noProgress } from './no-progress.ts'
+import type { ReadTopic } from '../../record/traffic-record.ts'
+import type { ServiceRecord } from '../../record/service-record.ts'
 
 type Stalls = readonly ServiceFinding<'no-progress'>[]
 
+/** @param again repeats the trial, in which these programs must not leave these topics */
 export async function earlyStalls(
-  { outside }: RunToCheck,
+  { traffic }: ServiceRecord,
   { isStuck }: RunObservation,
-  runs: Pick<ControlRuns, 'again'>,
+  again: (mustFollow: readonly ReadTopic[]) => Promise<ServiceRecord>,
   baseline: () => Promise<RunObservation>,
 ): Promise<Stalls> {
-  const abandoned = TRAFFIC.in(outside)?.loadedTopics?.outcome.left ?? []
+  const abandoned = traffic?.leftTopics ?? []
   if (isStuck || abandoned.length === 0) return []
   const { followedTopics = [] } = await baseline()
   const mustFollow = followedTopics.filter(followed =>
     abandoned.some(({ program, topic }) => followed.program === program && followed.topic === topic),
   )
   if (mustFollow.length === 0) return []
-  const repeated = (await runs.again(MUST_FOLLOW.given(mustFollow))).outside
-  const traffic = TRAFFIC.in(repeated)
-  return traffic?.neverRead?.length ? [noProgress(traffic, SERVICE_ACTIVITY.in(repeated))] : []
+  const repeated = await again(mustFollow)
+  return repeated.traffic?.neverRead.length ? [noProgress(repeated.traffic, repeated.activity)] : []
 }

@@ -2,23 +2,19 @@
 import type { ServiceFinding } from '../../service-finding.ts'
 import { timeSpan } from '../../../base/text/words.ts'
 import type { Stall, StallEvidence } from '../../../../checkers/stall.ts'
-import { type ServiceActivity } from '../../hosting/service-activity.ts'
-import { type ServiceTraffic } from '../../hosting/traffic/service-traffic.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { ServiceComparison } from '../comparison.ts'
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import { coded } from '../../../../checkers/verdict.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import type { Check, CheckedTrial } from '../check.ts'
-
-/** Passes the findings of early-stalls.ts to the verdict, which cannot await the runs that they need. */
-export const EARLY_STALLS = new OutsideKey<readonly ServiceFinding<'no-progress'>[]>('service-early-stalls', () => [])
+import type { ActivityRecord } from '../../record/service-record.ts'
+import type { TrafficRecord } from '../../record/traffic-record.ts'
 
 export const checkProgress: Check = checked => {
-  const { trial, run, comparison, traffic, activity } = checked
-  const stalls = run.isStuck ? [noProgress(traffic, activity)] : EARLY_STALLS.in(trial.outside)
-  const whyTooEarly = stalls.length > 0 ? traffic.settings.whyTooEarly : undefined
+  const { run, comparison, references, traffic, activity } = checked
+  const stalls = run.isStuck ? [noProgress(traffic, activity)] : references.earlyStalls
+  const whyTooEarly = stalls.length > 0 ? traffic.whyTooEarly : undefined
   const mayRecover = whyTooEarly && `${stalls[0]!.title} They may still recover: ${whyTooEarly}`
   return {
     findings: [...provenStalls(run, comparison), ...(whyTooEarly === undefined ? stalls : [])],
@@ -41,8 +37,8 @@ export const isStall = (finding: UserFinding): boolean =>
   finding.anomaly === 'no-progress' && serviceEvidence(finding).stall === undefined
 
 /** Reports a simulated service that has left records unread, keeps exiting, or never finishes a rebalance. */
-export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): ServiceFinding<'no-progress'> {
-  const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
+export function noProgress(traffic: TrafficRecord, activity: ActivityRecord): ServiceFinding<'no-progress'> {
+  const neverRead = traffic.neverRead.map(({ text }) => text)
   const { failedPrograms, lastOutput } = activity
   const { livelock } = traffic
   return {
@@ -54,7 +50,7 @@ export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): 
         : 'A process got the same records again and again, and no fault made it do so. The trial was ended early.',
     evidence: {
       neverRead,
-      unread: (traffic.neverRead ?? []).flatMap(({ at }) => at ?? []),
+      unread: traffic.neverRead.flatMap(({ at }) => at ?? []),
       failedPrograms,
       ...(livelock && { livelock: { ...livelock } }),
     },

@@ -10,8 +10,6 @@
  */
 import { invariant } from '../../../base/assert.ts'
 import type { Note } from '../../../../checkers/contract.ts'
-import type { FinishedRun } from '../../../../workloads/contract.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Micros, Millis } from '../../../base/time.ts'
@@ -23,7 +21,6 @@ import { Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { NO_LISTENER } from '../../hosting/requests/exchange.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
-import type { ServiceTraffic } from '../../hosting/traffic/service-traffic.ts'
 import { checkDamage, type Damage } from '../acceptance/allowed-damage.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
 import type { IdExemptions } from '../comparison.ts'
@@ -32,6 +29,7 @@ import { apiOf } from '../../hosting/api/service-api.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
 import type { Mutable } from '../../../base/mutable.ts'
+import type { TrafficRecord } from '../../record/traffic-record.ts'
 
 /** Records whether the service has accepted or refused one step. */
 export interface Attempt {
@@ -53,21 +51,16 @@ export interface Attempt {
 export interface RecoveryVerdict {
   readonly findings: readonly ServiceFinding<'no-progress'>[]
   /** The Kafka traffic of the run that has shown the finding. */
-  readonly traffic?: ServiceTraffic | undefined
+  readonly traffic?: TrafficRecord | undefined
   readonly unknown?: UnknownReason
   readonly warnings: readonly Note[]
   readonly damage?: readonly Damage[]
-  /** The run in which the trial was continued with new steps, and what it was given for that. */
-  readonly continued?: { readonly run: FinishedRun; readonly given: ReadonlyOutside } | undefined
 }
 
 export const NO_RECOVERY_PROBLEM: RecoveryVerdict = { findings: [], warnings: [] }
 
-/** Passes the result of the recovery check to the verdict. Only simulated trials set it. */
-export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_RECOVERY_PROBLEM)
-
-export const checkRecovery: Check = ({ definition, trial }) => {
-  const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(trial.outside)
+export const checkRecovery: Check = ({ definition, references }) => {
+  const { findings, warnings, unknown, damage = [] } = references.recovery
   const own = { findings, warnings, whyPartlyChecked: unknown, explainsIdleness: findings.length > 0 }
   return combine([own, checkDamage(damage, definition.limits)])
 }

@@ -15,6 +15,7 @@ import { columnsOf } from '../baseline/sink-model.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { contentOf, type StateRow } from '../observation/rows.ts'
 import { type RowDifference, signatureOf } from './row-differences.ts'
+import { rowWritersOf } from '../../record/row-history.ts'
 
 type Rows = readonly StateRow[]
 
@@ -124,7 +125,7 @@ export function stepsReplacedByRepeats(sink: string, expected: RunObservation, a
 export function rowsOfReplacedSteps(steps: readonly number[], rows: Rows, { rowHistory }: RunObservation) {
   const groups = [...groupBy(steps.length === 0 ? [] : rows, signatureOf).values()].filter(({ length }) => length > 1)
   return steps.flatMap((id): RowDifference | [] => {
-    const rowOfStep = groups.flat().find(({ source }) => rowHistory?.writersOf(source).includes(id))
+    const rowOfStep = groups.flat().find(({ source }) => rowWritersOf(rowHistory, source).includes(id))
     const equalRows = rowOfStep === undefined ? groups[0] : [rowOfStep]
     return equalRows ? missingRowAmong(equalRows) : []
   })

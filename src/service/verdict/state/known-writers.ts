@@ -8,8 +8,8 @@
 import { isSameSink } from '../../../base/names/sink-name.ts'
 import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import type { SinkWrite } from '../../hosting/operation-log.ts'
 import { isStored } from '../../side-effects.ts'
+import type { SinkWrite } from '../../record/writes.ts'
 
 interface Comparison {
   readonly actual: RunObservation

@@ -16,7 +16,7 @@ import {
 } from '../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { type RunState, stateOf, type StateRow } from '../observation/rows.ts'
+import { type RowsBySink, stateOf, type StateRow } from '../observation/rows.ts'
 import { isStored } from '../../side-effects.ts'
 import { hasOpaqueBatches, lossesInBatches, repeatsInBatches, wrongTotals } from './batch-contents.ts'
 import {
@@ -45,7 +45,7 @@ export class SinkComparer {
   private readonly sinks: Sinks
   private readonly allowed: readonly string[]
   private readonly runs: { readonly trial: RunObservation; readonly baseline: RunObservation }
-  private readonly states = new Map<RunObservation, RunState>()
+  private readonly states = new Map<RunObservation, RowsBySink>()
   private readonly faultFreePairs: (readonly [RunObservation, RunObservation])[] = []
   /** For each sink that gets batches, the pairs of runs that group its records differently. */
   private readonly batched = new Map<string, readonly RowsPair[]>()
@@ -342,7 +342,7 @@ export class SinkComparer {
     return [{ rows: [this.rowsOf(a, sink), this.rowsOf(b, sink)], clock: new ClockTimes(...a.clocks, ...b.clocks) }]
   }
 
-  private stateOf(run: RunObservation): RunState {
+  private stateOf(run: RunObservation): RowsBySink {
     if (!this.states.has(run)) this.states.set(run, stateOf(run, this.sinks))
     return this.states.get(run)!
   }

@@ -21,6 +21,7 @@ import { changedValues, type RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 import type { ComparedRuns } from './state-uncertainty.ts'
 import type { Mutable } from '../../../base/mutable.ts'
+import { rowWritersOf } from '../../record/row-history.ts'
 
 const MAX_DIFF_COLUMNS = 12
 /** A row without a key is identified by at most this many of its columns. */
@@ -34,7 +35,7 @@ export function writersOf(
   const { ids } = (expected ?? actual)!
   if (expected === undefined) return ids
   const byTime = (ids.length === 0 ? equalRows : [expected]).flatMap(({ source }) =>
-    source.row === undefined ? sendersOf(source, reference) : (reference.rowHistory?.writersOf(source) ?? []),
+    source.row === undefined ? sendersOf(source, reference) : rowWritersOf(reference.rowHistory, source),
   )
   return byTime.length > 1 || ids.length === 0 ? [...new Set(byTime)] : ids
 }

@@ -6,8 +6,7 @@
 import type { Stall } from '../../../../checkers/stall.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
 import { killOf } from '../../../plan/sweep/experiment-faults.ts'
-import { TRAFFIC } from '../../../service/hosting/traffic/service-traffic.ts'
-import { EXPERIMENT_STATE, type OperatorTask } from '../../../service/hosting/workload/experiment-state.ts'
+import type { OperatorTask } from '../../../service/hosting/workload/experiment-state.ts'
 import { isIdle } from '../../cluster-health.ts'
 import { injectActions } from './fault-procedures.ts'
 import type { ProcessBaseline } from '../traffic/process-baseline.ts'
@@ -54,7 +53,7 @@ export class EnvironmentChanges {
   async operate(task: OperatorTask): Promise<void> {
     const { cluster, until } = this.waits
     cluster.recordEvent({ operator: task })
-    const { finishedTasks } = EXPERIMENT_STATE.in(cluster.trial.outside)
+    const { finishedTasks } = cluster.trial.runState.experiments
     await until('the operator', () => finishedTasks.has(task))
   }
 
@@ -79,8 +78,8 @@ export class EnvironmentChanges {
   async rewind(ids: readonly number[], { commitMs = 0 }: ProcessBaseline): Promise<Stall | undefined> {
     const { waits } = this
     const { tracker, trial } = waits.cluster
-    const traffic = TRAFFIC.in(trial.outside)!
-    const { stored } = EXPERIMENT_STATE.in(trial.outside)
+    const traffic = trial.runState.traffic!
+    const { stored } = trial.runState.experiments
     await waits.until('a commit of offsets', () => tracker.hasCommits, scaledTimeout(FIRST_COMMIT_MS))
     if (!tracker.hasCommits)
       return void waits.giveUp('condition-not-met', 'no group has committed an offset that could be reset')
@@ -120,8 +119,8 @@ export class EnvironmentChanges {
    */
   private noteSkipped(): void {
     const { tracker, trial } = this.waits.cluster
-    const resets = TRAFFIC.in(trial.outside)?.account.resets
-    for (const [id, { partition, offset }] of EXPERIMENT_STATE.in(trial.outside).stored)
+    const resets = trial.runState.traffic?.account.resets
+    for (const [id, { partition, offset }] of trial.runState.experiments.stored)
       if (offset < (resets?.get(partition) ?? 0)) tracker.markSkipped(id, partition, offset)
   }
 

@@ -2,7 +2,6 @@
  * Drives one run of a service's real processes through its phases: the start, the baseline (input without faults), the
  * experiments and an orderly stop. It feeds the records of each phase, and waits until the service has handled them.
  */
-import { LATE_TOPICS_DUE } from '../../../../workloads/outside.ts'
 import type { Millis } from '../../../base/time.ts'
 import { count } from '../../../base/text/words.ts'
 import { inputGroups } from '../../../config/input.ts'
@@ -10,7 +9,6 @@ import type { ResolvedService } from '../../../service/definition/resolved-servi
 import { hasPglite } from '../../../service/definition/own-databases.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import { isTarget } from '../../../service/hosting/injection/input-steps.ts'
 import { ExpectedWrites } from '../traffic/expected-writes.ts'
@@ -34,7 +32,6 @@ import { isCall } from '../../../service/hosting/api/service-api.ts'
 import { API_ROUTE } from '../../../service/hosting/requests/load-balancer.ts'
 import { finalReads } from './final-reads.ts'
 import { withViews } from '../../../config/injection-point.ts'
-import { CLIENT_SETTINGS } from '../../../../workloads/user/scripts/client-settings.ts'
 import { watchSlowBatch } from './slow-batch.ts'
 import { EnvironmentChanges } from './environment-changes.ts'
 import type { UnknownReason } from '../../../../checkers/verdict.ts'
@@ -195,7 +192,7 @@ export class ExperimentRunner {
       ...ofRecords,
       points: [...recordPoints, ...cluster.startPoints.values()],
       startupMs,
-      groupTimeoutsMs: [...CLIENT_SETTINGS.in(cluster.trial.outside).groupTimeoutsMs],
+      groupTimeoutsMs: [...cluster.trial.runState.clientSettings.groupTimeoutsMs],
       isStartReadOnly: cluster.isStartReadOnly,
     }
     if (!cluster.hasSeveralPrograms) return baseline
@@ -316,14 +313,14 @@ export class ExperimentRunner {
     const ids = this.checkedIds
     if (!this.stopsEarly) await this.awaitLateWrites(ids)
     cluster.applyInput(['heal'])
-    if (EXPERIMENT_STATE.in(trial.outside).finalReads.length === 0 && !this.isReference) await finalReads(this.waits)
+    if (trial.runState.experiments.finalReads.length === 0 && !this.isReference) await finalReads(this.waits)
     // The drain reads all topics, also if the run has ended before it needed the late ones.
-    if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !LATE_TOPICS_DUE.in(trial.outside).isSettled)
+    if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !trial.runState.lateTopicsDue.isSettled)
       await this.environment.createLateTopics()
     cluster.recordEvent({ stop: true })
     const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
     await this.waits.until('the processes to end after SIGTERM', haveEnded, MAX_GRACE_MS)
-    const { stored } = EXPERIMENT_STATE.in(trial.outside)
+    const { stored } = trial.runState.experiments
     for (const [id, { partition, offset }] of stored) tracker.noteOffset(id, partition, offset)
     const uncommitted = ids.filter(id => !tracker.isCommitted(id))
     const unprocessed = uncommitted.filter(id => this.expected.hasMissingWrite(id))

@@ -6,7 +6,6 @@ import { type Millis, msToUs, US_PER_MS } from '../../../base/time.ts'
 import { brokersOf } from '../../../config/cluster.ts'
 import type { FaultAction } from '../../../nemesis/fault.ts'
 import { UNTIL_HEALED } from '../../../nemesis/faults/define-fault.ts'
-import { DEPENDENCIES } from '../../../service/hosting/dependencies/dependencies.ts'
 import { killOf } from '../../../plan/sweep/experiment-faults.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import type { InterceptedMessage } from '../live-cluster.ts'
@@ -14,6 +13,7 @@ import type { LiveSimulation } from '../live-simulation.ts'
 import { refusalOf } from '../../../plan/sweep/refusals.ts'
 import { scaledTimeout } from '../wait-limits.ts'
 import type { InjectedResponse } from '../../../base/failure-response.ts'
+import type { ServiceState } from '../../../service/hosting/service-state.ts'
 
 /** The time between the end of a process and the start of its successor. */
 const RESTART_US = msToUs(50)
@@ -39,7 +39,7 @@ export interface Reactions {
 
 /** What a procedure gets: the message that is held back, and the means to inject its fault. */
 export interface FaultContext extends InterceptedMessage {
-  readonly cluster: LiveSimulation
+  readonly cluster: LiveSimulation<ServiceState>
   readonly reactions: Reactions
   /** The longest duration of a fault that goes on until the process reacts, such as a refusal or a delay. */
   readonly outageMs: Millis
@@ -56,7 +56,7 @@ export interface FaultContext extends InterceptedMessage {
   release(): void
 }
 
-const otherBrokers = ({ trial }: LiveSimulation, peer: string | undefined): readonly string[] =>
+const otherBrokers = ({ trial }: LiveSimulation<ServiceState>, peer: string | undefined): readonly string[] =>
   brokersOf(trial.plan.cluster).flatMap(({ host }) => (host === peer ? [] : host))
 
 /** The procedure of each fault. Only the simulation can inject the faults that are missing here. */
@@ -103,7 +103,7 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (context: FaultCo
 
   /** Lets the requests fail with errors until the process has given up, or for `outageMs`. */
   async refuse({ cluster, message, peer, host, outageMs, response, reactions, inject, missed, release }) {
-    const errorCount = (): number => DEPENDENCIES.in(cluster.trial.outside).failures.length
+    const errorCount = (): number => cluster.trial.runState.dependencies.failures.length
     const errorsBefore = errorCount()
     // Errors of brokers and external hosts are injected at the client, and any instance may get the record.
     const isInjectedAtClient = message.protocol === 'kafka' || message.protocol === 'http'
@@ -152,7 +152,10 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (context: FaultCo
  * Passes the actions to the nemesis.
  * @returns false if it refuses the first one, as it does for a process that has ended meanwhile
  */
-export function injectActions(cluster: LiveSimulation, [first, ...others]: readonly FaultAction[]): boolean {
+export function injectActions(
+  cluster: LiveSimulation<ServiceState>,
+  [first, ...others]: readonly FaultAction[],
+): boolean {
   const { nemesis } = cluster.trial
   const id = nemesis!.nextId
   if (first !== undefined) cluster.applyInput(['fault', first])

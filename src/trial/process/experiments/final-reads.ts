@@ -5,7 +5,6 @@
 import { callsIn } from '../../../../checkers/consistency/calls.ts'
 import { checkCalls } from '../../../../checkers/consistency/check-calls.ts'
 import { apiOf } from '../../../service/hosting/api/service-api.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import type { RecordWaits } from './record-waits.ts'
 import { MAX_WAIT_MS, scaledTimeout } from '../wait-limits.ts'
 
@@ -15,10 +14,10 @@ import { MAX_WAIT_MS, scaledTimeout } from '../wait-limits.ts'
  */
 export async function finalReads(waits: RecordWaits): Promise<{ ids: readonly number[]; isSuspect: boolean }> {
   const { cluster, definition } = waits
-  const { outside, recorder, guarantees } = cluster.trial
+  const { runState, recorder, guarantees } = cluster.trial
   const api = apiOf(definition)
   if (api === undefined || !waits.canContinue) return { ids: [], isSuspect: false }
-  const { finalReads: results, requestOutcomes } = EXPERIMENT_STATE.of(outside)
+  const { finalReads: results, requestOutcomes } = runState.experiments
   const earlierResults = results.length
   const earlierIds = new Set(requestOutcomes.keys())
   cluster.recordEvent({ finalReads: true, readsItems: true })

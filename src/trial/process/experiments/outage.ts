@@ -4,7 +4,6 @@
  */
 import type { Millis } from '../../../base/time.ts'
 import type { Hold } from '../../../service/hosting/process/contract.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import { isIdle } from '../../cluster-health.ts'
 import type { InterceptedMessage, LiveCluster } from '../live-cluster.ts'
 import type { ProcessBaseline } from '../traffic/process-baseline.ts'
@@ -72,7 +71,7 @@ export class KafkaOutage {
 
   private async run(onDown: () => void): Promise<void> {
     const { cluster, ids, ms } = this
-    const { stored } = EXPERIMENT_STATE.in(cluster.trial.outside)
+    const { stored } = cluster.trial.runState.experiments
     // Feeding must end first: a record that the feeder fails to send would look like one that the service ignores.
     await cluster.until(() => ids.every(id => stored.has(id) || cluster.tracker.isRequest(id)), LATE_WORK_MS)
     await stopBrokers(cluster, ms, onDown)

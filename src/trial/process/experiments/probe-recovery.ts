@@ -9,7 +9,6 @@ import type { InputOperation } from '../../../config/input.ts'
 import { namedDeadLetters, withoutCredentials } from '../../../service/definition/sinks.ts'
 import { settingsOf, sourceOf } from '../../../service/hosting/injection/input-steps.ts'
 import { sentRequests } from '../../../service/hosting/requests/sent-requests.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import { PROBED_PARTITIONS } from '../input-batches.ts'
 import type { RecordWaits } from './record-waits.ts'
 import { FIRST_COMMIT_MS, MAX_REFUSAL_MS } from '../wait-limits.ts'
@@ -93,7 +92,7 @@ export async function awaitCommits(waits: RecordWaits, ids: readonly number[], t
   const { cluster, definition } = waits
   const { tracker } = cluster
   // The wait is long, so it is left out once it has timed out in this run.
-  if (EXPERIMENT_STATE.in(cluster.trial.outside).commitWait !== undefined) return
+  if (cluster.trial.runState.experiments.commitWait !== undefined) return
   // No further record follows the trailers, so a correct service need not repeat a commit of them that has failed.
   const hasNoCommitAttempt = (id: number): boolean =>
     !tracker.isCommitted(id) && !tracker.messagesOf(id).some(({ kind }) => kind === 'commit')
@@ -117,7 +116,7 @@ const receiverOf = ({ cluster: { tracker } }: RecordWaits, id: number): string |
 /** Describes how the service has refused this input, or returns undefined if it has not. */
 function refusalOf({ cluster, definition, expected }: RecordWaits, id: number): string | undefined {
   if (cluster.tracker.hasFailed(id)) {
-    const status = sentRequests(cluster.trial.outside).find(one => one.id === id)?.response?.status
+    const status = sentRequests(cluster.trial.runState).find(one => one.id === id)?.response?.status
     return status === undefined ? 'no response' : `status ${status}`
   }
   const written = cluster.tracker.messagesOf(id).flatMap(({ kind, sink }) => (kind === 'write' && sink) || [])

@@ -5,8 +5,6 @@
 import { type Millis, msToUs } from '../../../base/time.ts'
 import { timeSpan } from '../../../base/text/words.ts'
 import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
-import { SERVICE_ACTIVITY } from '../../../service/hosting/service-activity.ts'
-import { TRAFFIC } from '../../../service/hosting/traffic/service-traffic.ts'
 import type { ExpectedWrites } from '../traffic/expected-writes.ts'
 import { isReady } from '../instance-startup.ts'
 import type { LiveCluster } from '../live-cluster.ts'
@@ -69,7 +67,7 @@ export class RecordWaits {
 
   /** Whether the service is in a livelock or, in a survey, keeps crashing. */
   get isInLoop(): boolean {
-    return TRAFFIC.in(this.cluster.trial.outside)?.livelock !== undefined || this.cluster.keepsCrashing
+    return this.cluster.trial.runState.traffic?.livelock !== undefined || this.cluster.keepsCrashing
   }
 
   /** How long the service must be quiet before a missing write is no longer expected. */
@@ -194,6 +192,6 @@ export class RecordWaits {
 
   /** Makes the verdict of the run unknown. The first reason is kept. */
   giveUp(code: ReasonCode, reason: string): void {
-    this.unknownReason ??= coded(code, `${reason} (${SERVICE_ACTIVITY.in(this.cluster.trial.outside).lastOutput})`)
+    this.unknownReason ??= coded(code, `${reason} (${this.cluster.trial.runState.activity.lastOutput})`)
   }
 }

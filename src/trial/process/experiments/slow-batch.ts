@@ -5,7 +5,6 @@
  */
 import type { Stall } from '../../../../checkers/stall.ts'
 import { type Millis, msToUs, US_PER_MS } from '../../../base/time.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import type { ProcessBaseline } from '../traffic/process-baseline.ts'
 import type { RecordTracker } from '../traffic/record-tracker.ts'
 import { commitWaitMs, type RecordWaits } from './record-waits.ts'
@@ -60,7 +59,7 @@ export async function watchSlowBatch(
       return uncommitted.length === 0 || !waits.canContinue || cluster.isQuietFor(patienceMs)
     }
     const waitedMs = Math.round((cluster.now - tracker.messagesOf(id)[0]!.time) / US_PER_MS)
-    stall = { id, ...EXPERIMENT_STATE.in(cluster.trial.outside).stored.get(id), waitedMs, evidence: 'repeats-batch' }
+    stall = { id, ...cluster.trial.runState.experiments.stored.get(id), waitedMs, evidence: 'repeats-batch' }
     return true
   })
   return stall

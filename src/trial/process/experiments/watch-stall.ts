@@ -6,7 +6,6 @@ import { masked } from '../../../base/secrets/secrets.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import { isIdle } from '../../cluster-health.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
-import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import type { LiveCluster } from '../live-cluster.ts'
 import type { RecordWaits } from './record-waits.ts'
 import { CERTAIN_STALL_MS, CRASH_LOOP, MAX_WAIT_MS, scaledTimeout, STALL_MS } from '../wait-limits.ts'
@@ -86,7 +85,7 @@ function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefine
   // A broken cluster would cause the same symptoms, so they only count as evidence if the cluster has recovered.
   const evidence = isIdle(trial) ? symptom : undefined
   const lastPoint = tracker.messagesOf(id).at(-1)?.point
-  const partitionAndOffset = EXPERIMENT_STATE.in(trial.outside).stored.get(id)
+  const partitionAndOffset = trial.runState.experiments.stored.get(id)
   let stall: Stall = { id, ...partitionAndOffset, waitedMs: Math.round((now - since) / US_PER_MS) }
   if (!needsConsumer) stall = { ...stall, isRequest: true }
   if (evidence !== undefined) stall = { ...stall, evidence }

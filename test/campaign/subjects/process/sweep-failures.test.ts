@@ -18,6 +18,7 @@ import type { ProcessRun } from '../../../../src/trial/process/run-processes.ts'
 import { SweepFailures } from '../../../../src/campaign/subjects/process/sweep-failures.ts'
 import { failuresOf } from '../../../../src/campaign/subjects/process/sweep-results.ts'
 import { ofCommand } from '../../../workloads/of-kind.ts'
+import { newServiceState } from '../../../service/records.ts'
 
 const KILL = [{ fault: 'kill', point: 'before Produce copies' }] as const
 const LOSS = { anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic copies'] } }
@@ -28,7 +29,7 @@ function runWith(finding: object | undefined, input?: unknown): ProcessRun {
   const findings = finding ? [{ ...finding, status: 'bad', isBuiltIn: true }] : []
   const finished = [{ experiment: KILL, ids: [1_000_001], isInjected: true }]
   const result = { verdict: finding ? 'invalid' : 'valid', findings, results: [] }
-  return { finished, input, instances: 2, result, plan: {}, outside: new Map() } as never
+  return { finished, input, instances: 2, result, plan: {}, runState: newServiceState() } as never
 }
 
 const workload = ofCommand(defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] }))

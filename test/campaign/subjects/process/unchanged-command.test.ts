@@ -5,6 +5,7 @@ import { ProcessSubject } from '../../../../src/campaign/subjects/process/proces
 import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { TrialError } from '../../../../src/base/trial-error.ts'
 import { ofCommand } from '../../../workloads/of-kind.ts'
+import { newServiceState } from '../../../service/records.ts'
 
 const KILL = [{ fault: 'kill', point: 'before Produce copies' }] as const
 const LOSS = { anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic copies'] } }
@@ -31,7 +32,7 @@ const runWith = (verdict: string) => ({
   topics: { writes: new Set() },
   instances: 2,
   plan: {},
-  outside: new Map(),
+  runState: newServiceState(),
 })
 
 it.each<[string, string, object]>([

@@ -6,10 +6,10 @@ import { defineService, type ServiceOptions } from '../../../../src/index.ts'
 import type { Fault } from '../../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
-import { STORE_TRIALS } from '../../../../src/service/databases/store-host.ts'
 import { runControl, runTrial } from '../../../../src/trial/run-plan.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 import { ofService } from '../../../workloads/of-kind.ts'
+import type { ServiceTypes } from '../../../../src/service/hosting/service-state.ts'
 
 const FEED = { name: 'orders', partitions: 1, value: (id: number) => ({ id }) }
 
@@ -50,7 +50,7 @@ describe('a service with Redis', LONG, () => {
     await expect(refused).rejects.toMatchObject({ code: 'config' })
     expect([hosts.has('client-1'), hosts.has(DRAIN_HOST)]).toEqual([true, false])
     const { workload, plan } = claimer('claims')
-    const { server } = STORE_TRIALS.in((await runControl(plan, workload)).outside).get('redis')!.host
+    const { server } = (await runControl<ServiceTypes>(plan, workload)).runState.stores.get('redis')!.host
     const killer: Observer = { observe: ({ kind }) => void (kind === 'database-commit' && server.stop()) }
     await expect(runTrial(plan, workload, { observers: [killer] })).rejects.toMatchObject({ code: 'internal' })
     expect((await runTrial(plan, workload)).verdict).toBe('valid')

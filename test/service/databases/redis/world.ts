@@ -9,6 +9,7 @@ import { Framer } from '../../../../src/service/databases/stores/framer.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import type { RedisDefinition } from '../../../../src/service/definition/definition.ts'
 import { Simulation } from '../../../../src/simulator/kernel/simulation.ts'
+import { newServiceState } from '../../records.ts'
 
 export const redisProgram = () => findProgram('redis', REDIS.program, undefined, '.')
 export const startRedis = () => REDIS.start(redisProgram())
@@ -52,7 +53,7 @@ export class World {
       }
     }
     const serve = (env: Env) =>
-      this.server.serve(new StoreMachine({ store: 'redis', env, outside: new Map(), isFirst, guarded }))
+      this.server.serve(new StoreMachine({ store: 'redis', env, runState: newServiceState(), isFirst, guarded }))
     this.simulation.machine('redis').start(serve)
     this.pass(1)
   }

@@ -9,6 +9,7 @@ import { StoreMachine } from '../../../../src/service/databases/stores/store-mac
 import { type StoreName, STORES } from '../../../../src/service/definition/stores.ts'
 import { LONG } from '../../../long.ts'
 import { trial } from '../../hosting/node/programs.ts'
+import { newServiceState } from '../../records.ts'
 
 const NUMBERS = Array.from({ length: 20 }, (_, index) => index)
 
@@ -24,7 +25,7 @@ async function sendAndClose(store: StoreName, requests: readonly Buffer[], migra
   const machine = simulation.machine('store')
   machine.stop()
   machine.start(env =>
-    server.serve(new StoreMachine({ store, env, outside: new Map(), isFirst: true, guarded: work => work() })),
+    server.serve(new StoreMachine({ store, env, runState: newServiceState(), isFirst: true, guarded: work => work() })),
   )
   await run(1)
   expect(simulation.crashes).toEqual([])

@@ -7,6 +7,7 @@ import { findProgram } from '../../../../src/service/databases/stores/find-progr
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import { LONG } from '../../../long.ts'
 import { trial } from '../../hosting/node/programs.ts'
+import { newServiceState } from '../../records.ts'
 
 const repeated = (times: number, ...statements: string[]) => Array.from({ length: times }, () => statements).flat()
 
@@ -35,7 +36,7 @@ describe('a single statement in MySQL', LONG, () => {
     machine.stop()
     machine.start(env =>
       server.serve(
-        new StoreMachine({ store: 'mysql', env, outside: new Map(), isFirst: true, guarded: work => work() }),
+        new StoreMachine({ store: 'mysql', env, runState: newServiceState(), isFirst: true, guarded: work => work() }),
       ),
     )
     await run(1)

@@ -5,9 +5,10 @@ import type { Operation } from '../../../../src/history/operation.ts'
 import type { ApiDefinition } from '../../../../src/service/hosting/api/definition.ts'
 import { copyOf } from '../../../../src/service/hosting/api/item-addresses.ts'
 import { resolveService } from '../../../../src/service/definition/resolve-service.ts'
-import { BASELINE_CALLS, checkApi } from '../../../../src/service/verdict/api-verdict.ts'
+import { checkApi } from '../../../../src/service/verdict/api-verdict.ts'
 import type { CheckedTrial } from '../../../../src/service/verdict/check.ts'
 import { REGISTER } from './services.ts'
+import { newServiceState, serviceRecordOf } from '../../records.ts'
 
 /** `w:1` writes 1, `r:1` reads it, and `0:1` reads it from the item of call 0. A value from 400 is a failed status. */
 function callsOf(text: string) {
@@ -33,7 +34,8 @@ function verdictOf(calls: string, baseline: string, more: Partial<ApiDefinition>
     definition: resolveService({ name: 'notes', feeds: [], api }),
     run: { calls: callsOf(calls) },
     context: { guarantees: {} },
-    trial: { outside: BASELINE_CALLS.given(callsOf(baseline)) },
+    trial: serviceRecordOf(newServiceState()),
+    references: { baselineCalls: callsOf(baseline) },
   } as CheckedTrial)
 }
 

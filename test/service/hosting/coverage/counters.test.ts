@@ -100,7 +100,7 @@ describe.each(['mjs', 'mts'])('the coverage of a .%s file', ending => {
   async function counts() {
     const answer = () => (coverage.wrote(), {})
     await (running ??= output(SHOP, { coverage, ending, answer, environment: { PARTNER: 'acme' } }))
-    return new KnownWrites(coverage).countsOf(coverage, folder)!
+    return new KnownWrites(coverage.calls).countsOf(coverage.files, folder)!
   }
 
   it('names the writes that never ran, and no other call', async () => {

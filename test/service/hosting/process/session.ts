@@ -1,5 +1,4 @@
 /** A cluster in this process with real processes on it, driven by hand instead of by rounds. */
-import type { Outside } from '../../../../workloads/outside.ts'
 import { served } from '../../../../workloads/served.ts'
 import { timeOutEarly } from '../../../../src/backend/served/early-timeouts.ts'
 import { LiveClock } from '../../../../src/backend/served/live-clock.ts'
@@ -17,6 +16,7 @@ import type { Address, ByteTap, OutsideCall, Surroundings } from '../../../../sr
 import { runServed } from '../../../../src/trial/run-plan.ts'
 import type { RunningTrial } from '../../../../src/trial/running-trial.ts'
 import { ConnectionTap } from '../../../../src/kafka/wire/tap/tap.ts'
+import { newServiceState } from '../../records.ts'
 
 export interface Session {
   readonly trial: RunningTrial
@@ -59,7 +59,7 @@ export async function withSession(
   const calls = [] as OutsideCall[]
   const observed = [] as Observation[]
   const errors = [] as unknown[]
-  const outside: Outside = new Map()
+  const runState = newServiceState()
   const runtime = commandRuntime(definition, folder)
   let clock: LiveClock | undefined
   let running: RunningTrial | undefined
@@ -67,7 +67,7 @@ export async function withSession(
   const real = realProcesses(
     { definition, programs, folder, network, isChecked, speedsUpStarts, brokers: brokersOf(plan.cluster) },
     {
-      input: (host, event) => clock!.enter(() => runtime.receive(outside, host, event)),
+      input: (host, event) => clock!.enter(() => runtime.receive(runState, host, event)),
       accepts: (host, port) => running!.simulation.machines.get(host)?.process?.network.acceptor(port) !== undefined,
       gate,
       callGate,
@@ -76,7 +76,7 @@ export async function withSession(
   )
   const surroundingsOf = (env: Surroundings['env']): Surroundings => ({
     env,
-    trial: outside,
+    trial: runState,
     touched() {},
     hold: work => work,
     route: () => undefined,
@@ -91,13 +91,13 @@ export async function withSession(
     const hosts = programs.flatMap(program => program.hosts)
     for (const host of hosts) world.addOutsideClient(host)
     clock = new LiveClock(trial.simulation, { turned: () => real.turned(), failed: error => void errors.push(error) })
-    await real.open(outside)
+    await real.open(runState)
     clock.start()
     const act = (change: () => void): void => clock!.enter(change)
     const options = startOptions(definition, folder, [], false)
     const start = (host: string): void =>
       act(() => world.machine(host).start(env => runtime.start(surroundingsOf(env), options)))
-    const expire = (host: string): void => act(() => timeOutEarly(world, outside, host))
+    const expire = (host: string): void => act(() => timeOutEarly(world, runState.clientIds, host))
     try {
       await use({ trial, hosts, lines, calls, observed, errors, act, start, expire })
     } finally {

@@ -13,9 +13,10 @@ import {
   type Sight,
 } from '../../../../src/service/hosting/traffic/client-libraries.ts'
 import { type Blockage, Blockages, type StuckServices } from '../../../../src/service/hosting/traffic/client-stalls.ts'
-import { ServiceActivity } from '../../../../src/service/hosting/service-activity.ts'
 import { clientBugAttributor } from '../../../../src/service/verdict/attribution.ts'
 import { ServiceTraffic } from '../../../../src/service/hosting/traffic/service-traffic.ts'
+import { newServiceState, serviceRecordOf } from '../../records.ts'
+import type { TrafficRecord } from '../../../../src/service/record/traffic-record.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -103,7 +104,7 @@ describe('a stall', () => {
   ])('has a silent connection or not by a request %s one of a rebalance', (_, apiKeys, count) => {
     let now = 0
     const expected = { deployment: undefined, waitsLong: false, expectsRecords: false }
-    const context = { facts: { conditions: {} }, outside: new Map(), logEnds: () => [] }
+    const context = { facts: { conditions: {} }, runState: newServiceState(), logEnds: () => [] }
     const traffic = ServiceTraffic.of(context, () => now, expected)
     const tap = traffic.follow('main', { node: 'client-3', isAlive: true } as Env, 'broker-1')
     for (const apiKey of apiKeys) tap.request({ apiKey, correlationId: apiKey, body: {} } as Frame)
@@ -132,12 +133,17 @@ describe('a stall', () => {
     blockages.fetches('main', 'orders-0', 4, 0)
     blockages.failsAtAbortMarker('main', 100_000)
     const sights = new Map([['main', new Set(['abort marker'])]])
-    const traffic = { sights, blockages, abortedIds: new Map(), neverRead: stallOf('main', 'orders-0').unread }
+    const traffic = {
+      sights,
+      blockages: blockages.all,
+      abortedIds: new Map(),
+      neverRead: stallOf('main', 'orders-0').unread,
+    }
     const stall = found('no-progress')
     const loss = found('never-handled')
     const attribute = clientBugAttributor([], [stall as never], {
-      traffic: traffic as unknown as ServiceTraffic,
-      activity: new ServiceActivity(),
+      traffic: traffic as unknown as TrafficRecord,
+      activity: serviceRecordOf(newServiceState()).activity,
       entries: new Map([['main', withPlatformatic]]),
     })
     expect([stall, loss].map(one => attribute(one, one as never).status)).toEqual(['known', 'bad'])

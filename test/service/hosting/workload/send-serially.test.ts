@@ -2,10 +2,10 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { commitOrder } from '../../../../src/service/verdict/baseline/commit-order.ts'
 import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
-import { SimulatedReferences } from '../../../../src/service/hosting/workload/simulated-references.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { LONG } from '../../../long.ts'
+import { SimulatedReferences } from '../../../../src/service/references/simulated-references.ts'
 
 it('waits until all records that it sends at once are acknowledged', LONG, async () => {
   const references = vi.spyOn(SimulatedReferences.prototype, 'of')

@@ -3,9 +3,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { addSecret, forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
 import { learnEndpoints } from '../../../../src/service/verdict/baseline/endpoints.ts'
 import { withoutFaults } from '../../../../src/service/verdict/observation/notes.ts'
-import { SERVICE_ACTIVITY } from '../../../../src/service/hosting/service-activity.ts'
-import { TRAFFIC } from '../../../../src/service/hosting/traffic/service-traffic.ts'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'
+import { newServiceState, serviceRecordOf } from '../../records.ts'
 
 const SIX = upTo(6)
 const withFault = (at: number, fault: string): readonly Delivery[] => SIX.map(n => (n === at ? [n, fault] : n))
@@ -300,10 +299,10 @@ it('learnEndpoints keeps two paths apart if a single run calls each of them ofte
 })
 
 it('a crash without any fault is a failure only beyond `limits.crashes`', () => {
-  const outside = new Map<string, unknown>()
-  TRAFFIC.set(outside, { lateWork: { firstFetchAt: 0, arrivals: [] } } as never)
-  SERVICE_ACTIVITY.of(outside).crashes.ends('client-3', 'billing', 'exit code 1', 5)
-  const run = { history: [], facts: { conditions: {} }, outside }
+  const runState = newServiceState()
+
+  runState.activity.crashes.ends('client-3', 'billing', 'exit code 1', 5)
+  const run = { ...serviceRecordOf(runState), traffic: { firstFetchAt: 0, arrivals: [] } as never }
   const anomalies = (crashes: number) =>
     withoutFaults(run, Infinity, { crashes }).findings.map(({ anomaly }) => anomaly)
   expect([anomalies(0), anomalies(1)]).toEqual([['consumer-crashed'], []])

@@ -2,11 +2,10 @@
 import { expect, it } from 'vitest'
 import type { Operation } from '../../../../src/history/operation.ts'
 import type { WithFeeds } from '../../../../src/service/definition/feeds/options.ts'
-import { SENT_REQUESTS } from '../../../../src/service/hosting/requests/sent-requests.ts'
-import { ROW_WRITES } from '../../../../src/service/hosting/row-writes.ts'
-import { type SideEffect, SIDE_EFFECTS } from '../../../../src/service/side-effects.ts'
+import type { SideEffect } from '../../../../src/service/side-effects.ts'
 import { checkKeyOrder } from '../../../../src/service/verdict/order/key-order.ts'
-import { DRAINED_LOG, type DrainedLog } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { DrainedLog } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { newServiceState, serviceRecordOf } from '../../records.ts'
 
 /**
  * Returns the offsets of each overtaken record and of the one that overtook it. Only the records 1 to 3 share a key.
@@ -21,15 +20,15 @@ function orderOf(
   fields: object = { ordered: true },
   conditions = {},
 ) {
-  const outside = new Map<string, unknown>()
+  const runState = newServiceState()
   const records = {
     'steps-0': [1, 2, 3, 4].map(id => ({ id, offset: id, key: id < 4 ? 'a' : 'b' })),
     'other-0': [5, 6].map(id => ({ id, offset: id, key: `key ${id}` })),
   }
-  DRAINED_LOG.set(outside, { records } as unknown as DrainedLog)
-  SIDE_EFFECTS.set(outside, [...effects])
+  runState.drainedLog = { records } as unknown as DrainedLog
+  runState.sideEffects = [...effects]
   for (const id of upserts)
-    ROW_WRITES.of(outside).committed.push({
+    runState.rowWrites.committed.push({
       table: 'parcels',
       ids: new Set([1_000_000 + id]),
       transactionIds: new Set([1_000_000 + id]),
@@ -37,7 +36,7 @@ function orderOf(
       overwrites: true,
       time: 0,
     })
-  return checkKeyOrder({ feeds: [{ name: 'steps' }], ...fields }, { history: [], facts: { conditions }, outside })
+  return checkKeyOrder({ feeds: [{ name: 'steps' }], ...fields }, serviceRecordOf(runState, { facts: { conditions } }))
 }
 
 const calls = (...ids: number[]): SideEffect[] => ids.map(id => ({ sink: 'POST http://a', text: `100000${id}` }))
@@ -113,7 +112,7 @@ const ROUTES: WithFeeds = { feeds: [], requests: [{ path: '/changes', vary: true
  * @param written the requests whose records are in the topic, in its order
  */
 function orderOfRequests(events: number[], written: number[], definition = ROUTES, keyOf = (_id: number) => 'a') {
-  const outside = new Map<string, unknown>()
+  const runState = newServiceState()
   const history = events.map((event, index): Operation => {
     const value = [ROUTE, 1_000_000 + Math.abs(event)]
     return { index, time: 0, process: 0, f: 'request', type: event > 0 ? 'invoke' : 'ok', value }
@@ -121,15 +120,12 @@ function orderOfRequests(events: number[], written: number[], definition = ROUTE
   for (const id of events.filter(event => event > 0)) {
     const body = JSON.stringify({ change: 1_000_000 + id, account: `a-${id < 4 ? 8_000_000 : 8_000_001}` })
     const message = { method: 'POST', path: '/changes', headers: {}, body, host: 'client-1', response: undefined }
-    SENT_REQUESTS.of(outside).set(id, { id: 1_000_000 + id, route: ROUTE, ...message })
+    runState.sentRequests.set(id, { id: 1_000_000 + id, route: ROUTE, ...message })
   }
-  DRAINED_LOG.set(outside, { records: {} } as unknown as DrainedLog)
+
   const position = { partition: 'out-0', offset: 0 }
-  SIDE_EFFECTS.set(
-    outside,
-    written.map(id => ({ ...sent(id, 0), position, fields: { key: keyOf(id) } })),
-  )
-  const { findings, risks, pairs } = checkKeyOrder(definition, { history, facts: { conditions: {} }, outside })
+  runState.sideEffects = written.map(id => ({ ...sent(id, 0), position, fields: { key: keyOf(id) } }))
+  const { findings, risks, pairs } = checkKeyOrder(definition, serviceRecordOf(runState, { history }))
   return { failures: findings.length, risks: risks.length, pairs }
 }
 

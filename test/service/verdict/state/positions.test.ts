@@ -4,7 +4,7 @@ import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import { msToUs } from '../../../../src/base/time.ts'
 import type { Operation } from '../../../../src/history/operation.ts'
 import { FIRST_ID } from '../../../../src/service/side-effects.ts'
-import { ConsumerAccount, type Reader } from '../../../../src/service/hosting/traffic/consumer-account.ts'
+import { ConsumerAccount } from '../../../../src/service/hosting/traffic/consumer-account.ts'
 import type { ConsumerRun } from '../../../../src/service/verdict/positions/consumer-run.ts'
 import {
   findingExplainer,
@@ -13,6 +13,7 @@ import {
 } from '../../../../src/service/verdict/positions/check-positions.ts'
 import { whyStartedAtEnd } from '../../../../src/service/verdict/positions/skipped-records.ts'
 import type { Env } from '../../../../src/simulator/api/env.ts'
+import type { Reader } from '../../../../src/service/record/account.ts'
 
 const P0 = 'orders-0'
 const P1 = 'orders-1'
@@ -100,7 +101,7 @@ class Run {
     const records = (name: string) =>
       OFFSETS.map(offset => ({ offset, id: name in FIRST ? FIRST[name]! + offset : '' }))
     const log = Object.fromEntries([P0, P1, TABLE, REPLIES, 'replies-1'].map(name => [name, records(name)]))
-    return { account, log, writes, history, feeds: ['orders', 'prices'], latencyUs: 0, usuallyCommits }
+    return { account: account.record, log, writes, history, feeds: ['orders', 'prices'], latencyUs: 0, usuallyCommits }
   }
 
   risks(more = {}): string[] {

@@ -10,8 +10,8 @@ import { LiveSimulation } from '../../../../trial/process/live-simulation.ts'
 import type { ServiceMessage } from '../../../../service/hosting/injection/service-message.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../../../service/hosting/process/contract.ts'
 import { ApiMessages } from './api-messages.ts'
-import { type LibraryReports, REPORTED } from '../reported.ts'
-import { UPSTREAM } from '../upstream.ts'
+import type { LibraryReports } from '../reported.ts'
+import type { LibraryState } from '../library-state.ts'
 
 interface Instance {
   readonly program: string
@@ -32,7 +32,7 @@ async function afterOutput(): Promise<void> {
   await setImmediate()
 }
 
-export class LibraryCluster extends LiveSimulation implements LiveSession, Observer {
+export class LibraryCluster extends LiveSimulation<LibraryState> implements LiveSession, Observer {
   readonly instances = new Map<string, Instance>()
   /** By name, in the order in which they first came. */
   readonly points = new Map<string, LibraryPoint>()
@@ -52,7 +52,7 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
   }
 
   get reported(): LibraryReports {
-    return REPORTED.of(this.trial.outside)
+    return this.trial.runState.reports
   }
 
   wants(kind: ObservationKind): boolean {
@@ -71,7 +71,7 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
 
   /** The programs start when the backlog is in the log. */
   mayStart(): boolean {
-    return UPSTREAM.in(this.trial.outside).written >= (this.trial.plan.conditions?.backlog ?? 0)
+    return this.trial.runState.upstream.written >= (this.trial.plan.conditions?.backlog ?? 0)
   }
 
   input(host: string, event: Json): void {

@@ -19,7 +19,7 @@ import type { InterceptedMessage } from '../../../../trial/process/live-cluster.
 import { scaledTimeout } from '../../../../trial/process/wait-limits.ts'
 import type { Hold } from '../../../../service/hosting/process/contract.ts'
 import { hasAllLeaders } from '../../../../trial/cluster-health.ts'
-import { needsUpstream, UPSTREAM } from '../upstream.ts'
+import { needsUpstream } from '../upstream.ts'
 import type { LibraryCluster } from './library-cluster.ts'
 import { awaitRecovery, type LibraryStall, watchProgress } from './progress.ts'
 
@@ -107,7 +107,7 @@ export class RunningExperiment {
       return { isInjected: false, stall: undefined }
     let stall = await awaitRecovery(cluster, limits.recoveryMs, 'the start')
     if (Object.keys(ofLog).length > 0) stall ??= await this.readLog()
-    const isInjected = !needsUpstream(ofLog) || UPSTREAM.in(cluster.trial.outside).written > 0
+    const isInjected = !needsUpstream(ofLog) || cluster.trial.runState.upstream.written > 0
     if (stall !== undefined || kafkaOutage === undefined) return { isInjected, stall }
     const [, second] = cluster.hostsOf('consumer')
     const alone = second === undefined ? undefined : await this.stopBrokersWithout(second, kafkaOutage)
@@ -151,7 +151,7 @@ export class RunningExperiment {
   private async readLog(): Promise<LibraryStall | undefined> {
     const { cluster, limits } = this
     await cluster.sleep(STEADY_MS)
-    const ends = [...UPSTREAM.in(cluster.trial.outside).last]
+    const ends = [...cluster.trial.runState.upstream.last]
     const isRead = ([key, end]: [string, number]): boolean =>
       [...cluster.reported.delivered.get(key)!.keys()].some(offset => offset >= end)
     do {

@@ -26,6 +26,7 @@ import { GRACE_MS, LIBRARY_DEFINITION, libraryWorkload } from '../library-worklo
 import type { RunOutcome } from '../reported.ts'
 import { prefixFlags, readLine } from '../verifiable-protocol.ts'
 import { coded, type UnknownReason } from '../../../../../checkers/verdict.ts'
+import type { LibraryState, LibraryTypes } from '../library-state.ts'
 
 export interface LibraryRunOptions extends ExperimentLimits, LibraryNetwork {
   readonly programs: readonly Program[]
@@ -91,12 +92,12 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
     cluster,
   )
   const run = new Experiments(cluster, options)
-  const serve = async (trial: RunningTrial): Promise<void> => {
+  const serve = async (trial: RunningTrial<LibraryState>): Promise<void> => {
     const interrupt = (): void => cluster.fail(INTERRUPTED)
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
     try {
-      await real.open(trial.outside, signal)
+      await real.open(trial.runState, signal)
       cluster.begin(() => real.turned())
       if (signal?.aborted === true) interrupt()
       await run.all()
@@ -109,7 +110,9 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
   }
   const mechanisms = new MechanismRecorder()
   const result = await runMasked(plan, libraryWorkload, {}, async () => {
-    const checked = await runServed(empty, libraryWorkload, serve, { observers: [cluster, real.observer, mechanisms] })
+    const checked = await runServed<LibraryTypes>(empty, libraryWorkload, serve, {
+      observers: [cluster, real.observer, mechanisms],
+    })
     return attributeRun({ plan, result: checked, seen: mechanisms.seen }, libraryWorkload)
   })
   const linesOf = (host: string): readonly string[] =>

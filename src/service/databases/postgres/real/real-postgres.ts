@@ -3,7 +3,6 @@
  * them from the recording without a server.
  */
 import { connect, type Socket } from 'node:net'
-import { optionalKey, type Outside } from '../../../../../workloads/outside.ts'
 import { fullFolderError } from '../../../../backend/processes/full-folder.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import type { Env } from '../../../../simulator/api/env.ts'
@@ -15,6 +14,7 @@ import { migrate, type MigrationWork } from './migrate.ts'
 import { Postmaster } from './postmaster.ts'
 import { type Answer, liveAnswers, recordedAnswers, RecordedDatabase } from './recorded-database.ts'
 import { type RelayOptions, RelayServer, type ServerLink } from './relay-server.ts'
+import type { ServiceState } from '../../../hosting/service-state.ts'
 
 /** Data from the server, in base64, or the end of a session. */
 type SessionEvent = { readonly id: number; readonly incarnation: number } & (
@@ -31,8 +31,6 @@ export interface Recorder {
   /** Stores the event without delivering it, so this may be called from within the simulation. */
   keep(event: PostgresEvent): void
 }
-
-export const POSTGRES_RECORDER = optionalKey<Recorder>('postgres-recorder')
 
 /** One server serves all definitions of a thread, one run after the other. */
 interface Installed {
@@ -90,9 +88,9 @@ export class RealPostgres {
   }
 
   /** Starts a new incarnation of the simulated relay in front of the server. The previous relay's sessions end. */
-  serve(env: Env, outside: Outside, options: Omit<RelayOptions, 'link' | 'database'>): void {
+  serve(env: Env, runState: ServiceState, options: Omit<RelayOptions, 'link' | 'database'>): void {
     const { live, database } = this
-    this.recorder = POSTGRES_RECORDER.in(outside)
+    this.recorder = runState.postgresRecorder
     this.closeSockets()
     // Record one answer, so that a replay knows of the real server even if the service never connects.
     database.ask('volatileRoutines')

@@ -3,20 +3,18 @@
  * recording lacks the values behind its fingerprints, and the secrets that the project no longer has. The check could
  * then pass a run that failed, so its verdict becomes unknown.
  */
-import type { CheckResult } from '../../../../../checkers/contract.ts'
-import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../../../workloads/outside.ts'
-import { SERVICE_CALLS } from '../../../../../workloads/user/scripts/service-calls.ts'
-import { coded, untrusted } from '../../../../../checkers/verdict.ts'
+import type { ServiceCall } from '../../../../../workloads/user/scripts/service-calls.ts'
+import { coded } from '../../../../../checkers/verdict.ts'
 import { MASK } from '../../secrets/masks.ts'
+import type { ServiceState } from '../../service-state.ts'
+import type { UserCheckResult } from '../../../../../workloads/user/scripts/user-check.ts'
 
-/** This key is set if the trial's calls come from a stored recording, so that their originals are not in memory. */
-export const HAS_STORED_CALLS = optionalKey<true>('service-has-stored-calls')
-
-const MISSING_VALUES = new OutsideKey('service-missing-values', () => new Set<string>())
-
-export async function watchMissingValues(outside: Outside, check: () => Promise<void>): Promise<void> {
-  if (HAS_STORED_CALLS.in(outside) !== true) return check()
-  const missing = MISSING_VALUES.of(outside)
+export async function withStoredCalls(
+  { serviceCalls, hasStoredCalls }: Pick<ServiceState, 'serviceCalls' | 'hasStoredCalls'>,
+  check: (calls: readonly ServiceCall[]) => Promise<UserCheckResult>,
+): Promise<UserCheckResult> {
+  if (!hasStoredCalls) return check(serviceCalls)
+  const missing = new Set<string>()
   const watched = <T extends object>(object: T): T =>
     new Proxy(object, {
       get(target, field) {
@@ -25,17 +23,10 @@ export async function watchMissingValues(outside: Outside, check: () => Promise<
         return typeof value === 'object' && value !== null ? watched(value) : value
       },
     })
-  const calls = SERVICE_CALLS.in(outside)
-  SERVICE_CALLS.set(outside, calls.map(watched))
-  await check()
-  SERVICE_CALLS.set(outside, calls)
-}
-
-export function withMissingValues(result: CheckResult, outside: ReadonlyOutside): CheckResult {
-  const missing = MISSING_VALUES.in(outside)
+  const result = await check(serviceCalls.map(watched))
   if (missing.size === 0) return result
   const reason =
     `\`check\` reads ${[...missing].join(', ')} of an HTTP call, where the recording has only a mask. ` +
     'Replay the token instead, which runs the service again'
-  return untrusted(result, coded('incomplete-recording', reason))
+  return { ...result, whyUntrusted: coded('incomplete-recording', reason) }
 }

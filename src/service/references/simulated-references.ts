@@ -2,37 +2,32 @@
  * Makes and caches the baseline and the reference runs of a simulated service. These are the runs without faults with
  * which the verdict compares a trial. Each is a separate simulation.
  */
-import { lateTopicsOf } from '../../definition/feeds/options.ts'
-import type { ControlRuns, FinishedRun } from '../../../../workloads/contract.ts'
-import { type Micros, msToUs } from '../../../base/time.ts'
-import { commitOrder, idsOf, repeatedOrder } from '../../verdict/baseline/commit-order.ts'
+import { lateTopicsOf } from '../definition/feeds/options.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
+import { commitOrder, idsOf, repeatedOrder } from '../verdict/baseline/commit-order.ts'
 import {
   longestDelayOf,
   type ReferencePace,
   type ReferenceRuns,
-  SERIAL_INPUT,
   type SerialInput,
   timingOf,
-} from '../../verdict/baseline/reference-runs.ts'
-import type { ResolvedService } from '../../definition/resolved-service.ts'
-import type { RunObservation } from '../../verdict/observation/observation.ts'
-import { observeRun } from '../../verdict/observation/observe-run.ts'
-import { CALLER_HOST } from '../requests/sent-requests.ts'
-import { WAITS_LONG } from '../traffic/expectations.ts'
-import { IS_INPUT_SENT, type ReadonlyOutside } from '../../../../workloads/outside.ts'
-import { type StepPoint, type SurveyedPoints, withViews } from '../../../config/injection-point.ts'
-import { type HideSecrets, POINT_SURVEY, PointSurvey } from '../../../../workloads/injection/point-survey.ts'
-import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
-import { loadOf } from './baseline-load.ts'
-import { RUN_COVERAGE, RunCoverage } from '../coverage/run-coverage.ts'
-import { closedGuards } from '../coverage/closed-guards.ts'
-import { KnownWrites } from '../coverage/known-writes.ts'
-import { COMPARISON } from '../../verdict/comparison.ts'
-import type { CheckResult } from '../../../../checkers/contract.ts'
-import type { InputOperation } from '../../../config/input.ts'
-import { withAims } from '../injection/aimed-input.ts'
-import { withFailureResponses } from '../../definition/failure-responses.ts'
-import { FIRST_ID } from '../../side-effects.ts'
+} from '../verdict/baseline/reference-runs.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import type { RunObservation } from '../verdict/observation/observation.ts'
+import { observeRun } from '../verdict/observation/observe-run.ts'
+import { CALLER_HOST } from '../hosting/requests/sent-requests.ts'
+import { type StepPoint, type SurveyedPoints, withViews } from '../../config/injection-point.ts'
+import { type HideSecrets, PointSurvey } from '../../../workloads/injection/point-survey.ts'
+import { endpointsOf, withEndpoint } from '../hosting/injection/call-names.ts'
+import { loadOf } from '../hosting/workload/baseline-load.ts'
+import { RunCoverage } from '../hosting/coverage/run-coverage.ts'
+import { closedGuards } from '../hosting/coverage/closed-guards.ts'
+import type { InputOperation } from '../../config/input.ts'
+import { withAims } from '../hosting/injection/aimed-input.ts'
+import { withFailureResponses } from '../definition/failure-responses.ts'
+import { FIRST_ID } from '../side-effects.ts'
+import type { CoverageRecord, ServiceRecord } from '../record/service-record.ts'
+import type { ServiceRuns, ServiceSettings } from './service-settings.ts'
 
 /** The cache is limited by steps, because the runs that trials share are small, and must outlast many others. */
 const MAX_RECENT_STEPS = 5_000
@@ -72,6 +67,8 @@ export class SimulatedReferences {
   private readonly recent = new Map<string, RunObservation>()
   private coverage: RunCoverage | undefined = undefined
   private survey: PointSurvey | undefined = undefined
+  /** Which calls in the user's code have written in the baseline. */
+  callsInCode: CoverageRecord['calls'] | undefined = undefined
 
   /** The feeds that the service loads at its start. The first baseline shows them, and each later run fills them. */
   loadedFeeds: readonly string[] = []
@@ -84,7 +81,7 @@ export class SimulatedReferences {
   }
 
   /** Returns the injection points that the baseline has shown, so they cost no extra run. */
-  async injectionPoints(runs: ControlRuns, hide: HideSecrets, folder: string): Promise<SurveyedPoints> {
+  async injectionPoints(runs: ServiceRuns, hide: HideSecrets, folder: string): Promise<SurveyedPoints> {
     const baseline = await this.baseline(runs)
     const namerOf = (calls: readonly string[]) => {
       const endpoints = endpointsOf(calls)
@@ -106,17 +103,9 @@ export class SimulatedReferences {
     }
   }
 
-  /**
-   * Counts the covered code. A trial that was not compared ignores the baseline, which only some workers would have.
-   */
-  codeCounts(outside: ReadonlyOutside, folder: string): Pick<CheckResult, 'code'> {
-    const code = new KnownWrites(COMPARISON.in(outside) && this.coverage).countsOf(RUN_COVERAGE.in(outside), folder)
-    return code === undefined ? {} : { code }
-  }
-
-  of(trial: RunObservation, runs: ControlRuns): ReferenceRuns {
+  of(trial: RunObservation, runs: ServiceRuns): ReferenceRuns {
     const { definition, shared, recent } = this
-    const observed = async (run: Promise<FinishedRun>) => observeRun(definition, await run)
+    const observed = async (run: Promise<ServiceRecord>) => observeRun(definition, await run)
     const serial = (input: 'baseline' | 'trial', changes: Partial<SerialInput>) => this.serial(runs, input, changes)
     const cached: typeof serial = async (input, changes) => {
       const key = JSON.stringify([input === 'trial' && runs.inputKey(), changes])
@@ -144,13 +133,13 @@ export class SimulatedReferences {
         return cached('trial', { steps, move, idleUs, ...settingsOf(pace, await baseline(), trial) })
       },
       control: (whole, steps, endsAt) => cached(whole === shared.baseline ? 'baseline' : 'trial', { steps, endsAt }),
-      longer: () => observed(runs.again(WAITS_LONG.given(true))),
+      longer: () => observed(runs.again({ waitsLong: true })),
       withoutFaults: () => observed(runs.withoutFaults()),
     }
   }
 
   /** Runs the trial's input serially twice, with different timing. No cache is used, since the caller wants traces. */
-  async repeat({ steps, writes, endedAt }: RunObservation, runs: ControlRuns): Promise<void> {
+  async repeat({ steps, writes, endedAt }: RunObservation, runs: ServiceRuns): Promise<void> {
     const written = new Set(writes.flatMap(idsOf))
     const taken = steps.filter(({ id, record, isAcknowledged }) => record || isAcknowledged || written.has(id))
     const order = commitOrder(taken, writes)
@@ -167,12 +156,12 @@ export class SimulatedReferences {
     return this.shared.baseline
   }
 
-  async baseline(runs: ControlRuns): Promise<RunObservation> {
+  async baseline(runs: ServiceRuns): Promise<RunObservation> {
     if (this.shared.baseline !== undefined) return this.shared.baseline
     const survey = new PointSurvey()
     const coverage = new RunCoverage(true)
-    const given = new Map([...POINT_SURVEY.given(survey), ...RUN_COVERAGE.given(coverage)])
-    const run = await this.serial(runs, 'baseline', { followsRows: true }, given)
+    const record = await this.runSerially(runs, 'baseline', { followsRows: true }, { pointSurvey: survey, coverage })
+    const run = observeRun(this.definition, record)
     const loaded = this.loadableFeeds.filter(name => run.leftTopics?.includes(name) && !this.loadedFeeds.includes(name))
     if (loaded.length > 0) {
       this.loadedFeeds = [...this.loadedFeeds, ...loaded]
@@ -180,10 +169,11 @@ export class SimulatedReferences {
     }
     this.survey = survey
     this.coverage = coverage
+    this.callsInCode = record.coverage.calls
     return (this.shared.baseline = run)
   }
 
-  async findLoadedFeeds(runs: ControlRuns): Promise<void> {
+  async findLoadedFeeds(runs: ServiceRuns): Promise<void> {
     if (this.loadableFeeds.length > 0) await this.baseline(runs)
   }
 
@@ -193,24 +183,27 @@ export class SimulatedReferences {
   }
 
   /** A baseline with few steps, which only shows whether the service accepts its input. */
-  briefBaseline(runs: ControlRuns, steps: number): Promise<RunObservation> {
-    return this.serial(runs, 'baseline', { followsRows: true }, new Map(), steps)
+  briefBaseline(runs: ServiceRuns, steps: number): Promise<RunObservation> {
+    return this.serial(runs, 'baseline', { followsRows: true }, {}, steps)
   }
 
-  private async serial(
-    runs: ControlRuns,
+  private async serial(...given: Parameters<SimulatedReferences['runSerially']>): Promise<RunObservation> {
+    return observeRun(this.definition, await this.runSerially(...given))
+  }
+
+  private runSerially(
+    runs: ServiceRuns,
     input: 'baseline' | 'trial',
     changes: Partial<SerialInput>,
-    more: ReadonlyOutside = new Map(),
+    more: ServiceSettings = {},
     operations = this.operations,
-  ): Promise<RunObservation> {
-    const { definition } = this
+  ): Promise<ServiceRecord> {
     const given = { ...PATIENT, ...changes }
     const lastsUs = Math.max(given.endsAt, given.steps?.at(-1)?.at ?? 0)
     const variant = (input === 'trial' ? 2 : 0) + (given.skipsGeneratedKeys ? 1 : 0)
-    const outside = new Map([...SERIAL_INPUT.given(given), ...IS_INPUT_SENT.given(false), ...more])
+
     const options = { operations, input, sender: CALLER_HOST, variant, lastsUs, move: given.move }
-    return observeRun(definition, await runs.serial(options, outside))
+    return runs.serial(options, { serialInput: given, waitsForInput: true, ...more })
   }
 }
 

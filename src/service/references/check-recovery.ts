@@ -3,19 +3,15 @@
  * of its trial, or had left records uncommitted. The trial is run again and then continued with new steps (requests and
  * records). A separate run keeps these steps out of the trial's history, and away from the user's check.
  */
-import type { ControlRuns, FinishedRun } from '../../../../workloads/contract.ts'
-import { RECOVERABLE_PLAN, type RecoverablePlan } from '../../../../workloads/outside.ts'
-import { type Millis, msToUs } from '../../../base/time.ts'
-import { learnBaseline, type ServiceBaseline } from '../../verdict/baseline/baseline.ts'
-import { learnEndpoints } from '../../verdict/baseline/endpoints.ts'
-import { Sinks } from '../../definition/sinks.ts'
-import type { InputDefinition } from '../../definition/input/generate-entity.ts'
-import type { RunObservation } from '../../verdict/observation/observation.ts'
-import { observeRun } from '../../verdict/observation/observe-run.ts'
-import { FIRST_ID } from '../../side-effects.ts'
-import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { comparisonWithoutReferences } from '../../verdict/compare-run.ts'
-import { COMPARISON } from '../../verdict/comparison.ts'
+import { type Millis, msToUs } from '../../base/time.ts'
+import { learnBaseline, type ServiceBaseline } from '../verdict/baseline/baseline.ts'
+import { learnEndpoints } from '../verdict/baseline/endpoints.ts'
+import { Sinks } from '../definition/sinks.ts'
+import type { InputDefinition } from '../definition/input/generate-entity.ts'
+import type { RunObservation } from '../verdict/observation/observation.ts'
+import { observeRun } from '../verdict/observation/observe-run.ts'
+import { FIRST_ID } from '../side-effects.ts'
+import { comparisonWithoutReferences } from '../verdict/compare-run.ts'
 import {
   type Attempt,
   attemptsIn,
@@ -27,23 +23,26 @@ import {
   recoveryUnknown,
   type RecoveryVerdict,
   recurringRefusals,
-} from '../../verdict/progress/recovery.ts'
-import type { Damage } from '../../verdict/acceptance/allowed-damage.ts'
+} from '../verdict/progress/recovery.ts'
+import type { Damage } from '../verdict/acceptance/allowed-damage.ts'
 import {
   isSameLag,
   type Lag,
   stoppedCommits,
   uncommittedSteps,
   unusualLag,
-} from '../../verdict/progress/stopped-commits.ts'
+} from '../verdict/progress/stopped-commits.ts'
 import {
   MANY_ROUNDS_MS,
-  RECOVERY_INPUT,
   type RecoveryInput,
   recoverySeries,
   roundsOver,
   stepsOf,
-} from './recovery-steps.ts'
+} from '../hosting/workload/recovery-steps.ts'
+import type { RecoverablePlan } from '../../../workloads/run-record.ts'
+import type { ServiceRecord } from '../record/service-record.ts'
+import type { ServiceComparison } from '../verdict/comparison.ts'
+import type { ServiceRuns } from './service-settings.ts'
 import type { SimulatedReferences } from './simulated-references.ts'
 
 /** Several times as long as a circuit breaker usually stays open. */
@@ -54,27 +53,43 @@ const LASTING_CONDITIONS = ['latency', 'jitter', 'clockSkew'] as const
 /** Most lag comes from one failed commit, which the commits of these few rounds cover. */
 const COMMIT_ROUNDS_MS = [0, 2_000]
 
-export async function checkServiceRecovery(...given: Parameters<typeof checkRefusals>): Promise<RecoveryVerdict> {
+export interface ComparedTrial {
+  readonly trial: ServiceRecord
+  readonly observed: RunObservation
+  readonly comparison: ServiceComparison | undefined
+}
+
+/** The run in which the trial was continued with new steps. */
+export interface Continuation {
+  readonly run: ServiceRecord
+  readonly recoveryInput: RecoveryInput
+}
+
+interface CheckedRecovery extends RecoveryVerdict {
+  readonly continuation?: Continuation | undefined
+}
+
+export async function checkServiceRecovery(...given: Parameters<typeof checkRefusals>): Promise<CheckedRecovery> {
   const verdict = await checkRefusals(...given)
   if (verdict.findings.length > 0 || verdict.unknown !== undefined) return verdict
   return { ...verdict, damage: [...(verdict.damage ?? []), ...(await checkCommits(...given))] }
 }
 
 async function checkCommits(...given: Parameters<typeof checkRefusals>): Promise<readonly Damage[]> {
-  const [service, { outside, observed }, runs, references] = given
+  const [service, { trial, observed }, runs, references] = given
   const { definition } = service
   const { recoveryMs = RECOVERY_MS } = definition
-  const plan = RECOVERABLE_PLAN.in(outside)
+  const plan = trial.recoverablePlan
   if (plan === undefined || plan.obstacle !== undefined || observed.isStuck) return []
   // If the user's `check` replaces the default check, a trial without lag needs no baseline.
   if (observed.steps.every(({ record, committedAt }) => record === undefined || committedAt !== undefined)) return []
   const baseline = await references.baseline(runs)
   const ofTrial = unusualLag(observed, baseline)
-  const stillUncommitted = async (lag: readonly Lag[], timesMs: readonly Millis[], run: ControlRuns['again']) => {
+  const stillUncommitted = async (lag: readonly Lag[], timesMs: readonly Millis[], run: ServiceRuns['again']) => {
     if (lag.length === 0) return []
     const series = recoverySeries(service, plan, timesMs)
     const ids = new Set(stepsOf(series).map(({ id }) => FIRST_ID + id))
-    const continued = observeRun(definition, await run(RECOVERY_INPUT.given({ series, extent: 'all' })))
+    const continued = observeRun(definition, await run({ recoveryInput: { series, extent: 'all' } }))
     // A consumer that no longer reads, as after a known bug of its client, has nothing to commit.
     const uncommitted = continued.isStuck ? [] : uncommittedSteps(continued, baseline, ({ id }) => ids.has(id))
     return uncommitted.filter(one => lag.some(other => isSameLag(one, other)))
@@ -90,16 +105,15 @@ async function checkCommits(...given: Parameters<typeof checkRefusals>): Promise
 
 async function checkRefusals(
   service: InputDefinition,
-  { history, outside, observed }: FinishedRun & { readonly observed: RunObservation },
-  runs: ControlRuns,
+  { trial: { history, recoverablePlan: plan }, observed, comparison }: ComparedTrial,
+  runs: ServiceRuns,
   references: SimulatedReferences,
-): Promise<RecoveryVerdict> {
+): Promise<CheckedRecovery> {
   const { definition } = service
   const { recoveryMs = RECOVERY_MS, allowed } = definition
-  const plan = RECOVERABLE_PLAN.in(outside)
   if (plan === undefined || observed.isStuck || allowed.includes('no-progress')) return NO_RECOVERY_PROBLEM
   // If the user's `check` replaces the default check, a trial without refusals needs no baseline.
-  const { baseline: known, exceptions, goodDeadLetters } = COMPARISON.in(outside) ?? {}
+  const { baseline: known, exceptions, goodDeadLetters } = comparison ?? {}
   const assumed = known ?? comparisonWithoutReferences(definition, observed).baseline
   const seen = attemptsIn(definition, observed, assumed, history, exceptions)
   if (lastingRefusals(seen).length + recurringRefusals(seen).length === 0) return NO_RECOVERY_PROBLEM
@@ -116,17 +130,17 @@ async function checkRefusals(
     return { findings: [], warnings: [{ kind: 'recovery', amount: refusals.length, text }] }
   }
   const trial = { service, plan, runs, baseline, recoveryMs }
-  const verdict = refusals.length === 0 ? NO_RECOVERY_PROBLEM : await checkLasting(trial, refusals)
+  const verdict: CheckedRecovery = refusals.length === 0 ? NO_RECOVERY_PROBLEM : await checkLasting(trial, refusals)
   const recurring = recurringRefusals(ofTrial, ofBaseline)
   const isSettled = verdict.findings.length > 0 || verdict.unknown !== undefined || recurring.length === 0
   if (isSettled) return verdict
-  return { ...(await checkRecurring(trial, recurring)), continued: verdict.continued }
+  return { ...(await checkRecurring(trial, recurring)), continuation: verdict.continuation }
 }
 
 interface RefusingTrial {
   readonly service: InputDefinition
   readonly plan: RecoverablePlan
-  readonly runs: ControlRuns
+  readonly runs: ServiceRuns
   readonly baseline: ServiceBaseline
   readonly recoveryMs: Millis
 }
@@ -136,14 +150,14 @@ function continuation({ service, plan, runs, baseline, recoveryMs }: RefusingTri
   const { definition } = service
   const series = recoverySeries(service, plan, timesMs)
   const times = new Map(stepsOf(series).map(({ id, at }) => [FIRST_ID + id, at]))
-  const given = (extent: RecoveryInput['extent']) => RECOVERY_INPUT.given({ series, extent })
-  const attemptsOf = (run: FinishedRun) => attemptsIn(definition, observeRun(definition, run), baseline, run.history)
+  const given = (extent: RecoveryInput['extent']) => ({ recoveryInput: { series, extent } })
+  const attemptsOf = (run: ServiceRecord) => attemptsIn(definition, observeRun(definition, run), baseline, run.history)
   const isNew = ({ id }: Attempt): boolean => times.has(id)
   return {
     final: new Set([...times].flatMap(([id, at]) => (at >= msToUs(recoveryMs) ? id : []))),
     attemptsOf,
     isNew,
-    again: async (extent: RecoveryInput['extent']) => ({ run: await runs.again(given(extent)), given: given(extent) }),
+    again: async (extent: RecoveryInput['extent']) => ({ run: await runs.again(given(extent)), ...given(extent) }),
     async withoutFaults(attempts: readonly Attempt[]) {
       const run = await runs.withoutFaults(given(attempts.map(({ id }) => id - FIRST_ID)), LASTING_CONDITIONS)
       return attemptsOf(run).filter(isNew)
@@ -151,7 +165,7 @@ function continuation({ service, plan, runs, baseline, recoveryMs }: RefusingTri
   }
 }
 
-async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<RecoveryVerdict> {
+async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<CheckedRecovery> {
   const { service, baseline, recoveryMs } = trial
   const { definition } = service
   const { final, attemptsOf, isNew, again, withoutFaults } = continuation(trial, roundsOver(recoveryMs))
@@ -170,15 +184,15 @@ async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]):
     ({ id }) => all.some(one => one.id === id && !one.isAccepted) || dead.some(({ ids }) => ids.has(id)),
   )
   if (!isRepeated || attempts.length === 0) return recoveryUnknown('the trial could not be continued with new steps')
-  if (neverAccepted(attempts).length === 0) return { ...NO_RECOVERY_PROBLEM, continued }
+  if (neverAccepted(attempts).length === 0) return { ...NO_RECOVERY_PROBLEM, continuation: continued }
 
   const reference = await withoutFaults(attempts)
   if (reference.length === 0) return recoveryUnknown('the run without faults did not get to the new steps')
   const verdict = recoveryVerdict({ refusals, attempts, reference, final, recoveryMs })
-  return { ...verdict, continued, traffic: TRAFFIC.in(run.outside) }
+  return { ...verdict, continuation: continued, traffic: run.traffic }
 }
 
-async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<RecoveryVerdict> {
+async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<CheckedRecovery> {
   const { recoveryMs } = trial
   const refusesAgain = (attempts: readonly Attempt[]): boolean =>
     attempts.some(({ kind, refusal }) => refusals.some(one => one.kind === kind && one.refusal === refusal))

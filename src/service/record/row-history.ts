@@ -2,9 +2,9 @@
  * Tracks how database rows change in a run that sends one input (a step) at a time. It compares the snapshots taken
  * after each step, and attributes each change to the step during which it happened.
  */
-import { groupBy } from '../../../base/group-by.ts'
-import { idsIn, type SideEffect } from '../../side-effects.ts'
-import { cellsOf } from './rows.ts'
+import { idsIn, type SideEffect } from '../side-effects.ts'
+import { cellsOf } from '../verdict/observation/rows.ts'
+import { groupBy } from '../../base/group-by.ts'
 
 interface Version {
   readonly row: SideEffect
@@ -47,11 +47,23 @@ function isCounted(row: SideEffect, largest: () => number): boolean {
   return keyOf(row) > largest() && keyOf(row) <= largest() + MAX_GAP
 }
 
-export class RowHistory {
+export interface RowChanges {
   /** The sinks that have changed since the first step was sent. */
-  readonly changes = new Map<string, SinkChanges>()
+  readonly changes: ReadonlyMap<string, Readonly<SinkChanges>>
   /** The latest rows, by sink and identity. Equal rows of a table without a primary key share their identity. */
-  private readonly versions = new Map<string, ReadonlyMap<string, readonly Version[]>>()
+  readonly versions: ReadonlyMap<string, ReadonlyMap<string, readonly Version[]>>
+  readonly hasSharedRows: boolean
+}
+
+/** Returns the steps during which the row has changed, or none if its sink has also changed between steps. */
+export function rowWritersOf(history: RowChanges | undefined, row: SideEffect): readonly number[] {
+  if (history?.changes.get(row.sink)?.hasLateChanges !== false) return []
+  return (history.versions.get(row.sink)?.get(identityOf(row)) ?? []).flatMap(({ writers }) => writers)
+}
+
+export class RowHistory implements RowChanges {
+  readonly changes = new Map<string, SinkChanges>()
+  readonly versions = new Map<string, ReadonlyMap<string, readonly Version[]>>()
 
   constructor(initial: readonly SideEffect[]) {
     this.update(initial, undefined)
@@ -67,11 +79,6 @@ export class RowHistory {
 
   get hasSharedRows(): boolean {
     return [...this.changes.values()].some(({ hasSharedRows }) => hasSharedRows)
-  }
-
-  writersOf(row: SideEffect): readonly number[] {
-    if (this.changes.get(row.sink)?.hasLateChanges !== false) return []
-    return (this.versions.get(row.sink)?.get(identityOf(row)) ?? []).flatMap(({ writers }) => writers)
   }
 
   private updateSink(sink: string, now: ReadonlyMap<string, readonly SideEffect[]>, step: number | undefined): void {

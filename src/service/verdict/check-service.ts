@@ -1,0 +1,38 @@
+/** Checks the record of a service's trial, or of the run that has continued it, and adds what the campaign counts. */
+import { sentWrites } from '../hosting/injection/sent-writes.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import type { ServiceRecord } from '../record/service-record.ts'
+import { type ServiceReferences, WITHOUT_REFERENCES } from './service-references.ts'
+import type { CheckResult } from '../../../checkers/contract.ts'
+import { coded, unknownResult, untrusted } from '../../../checkers/verdict.ts'
+
+import { KnownWrites } from '../hosting/coverage/known-writes.ts'
+import { serviceVerdict } from './service-verdict.ts'
+
+const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
+
+interface CheckedService {
+  readonly definition: ResolvedService
+  readonly folder: string
+  /** The entry file of each program, by the program's name. */
+  readonly entries: ReadonlyMap<string, string>
+}
+
+export function checkService(
+  { definition, folder, entries }: CheckedService,
+  trial: ServiceRecord,
+  references: ServiceReferences = WITHOUT_REFERENCES,
+): CheckResult {
+  if (trial.input.wasSeededLate) return unknownResult(definition.name, coded('start-failed', SEEDED_LATE))
+  const { cluster, userCheck } = trial
+  const { run, comparison } = references.continued ?? { run: trial, comparison: references.comparison }
+  // The checkers of the cluster and the user's check have run only on the trial itself.
+  const checked = { ...run, cluster, ...(userCheck && { userCheck }) }
+  const code = new KnownWrites(references.callsInCode).countsOf(trial.coverage.files, folder)
+  const result = {
+    ...serviceVerdict(definition, checked, { ...references, comparison }, { entries }),
+    ...(code && { code }),
+    ...sentWrites(definition, trial.writePoints),
+  }
+  return userCheck?.whyUntrusted === undefined ? result : untrusted(result, userCheck.whyUntrusted)
+}
