@@ -10,8 +10,8 @@ export type NumberArray = Uint8Array | Uint16Array | Int32Array | Float64Array
 /** All columns grow by the same factor, so columns that start with equal length keep equal length. */
 const GROWTH = 16
 
-export function grown<C extends NumberArray>(column: C): C {
-  const larger = new (column.constructor as new (length: number) => C)(GROWTH * column.length)
+export function grown<C extends NumberArray>(column: C, factor = GROWTH): C {
+  const larger = new (column.constructor as new (length: number) => C)(factor * column.length)
   larger.set(column)
   return larger
 }

@@ -124,6 +124,8 @@ type Nonlinearizable = Partial<OfGroup> & {
   states: string[]
   /** All results that the operation could have had, if they are known. */
   possible?: readonly Json[]
+  /** The hint of the user's model that the finding rests on. */
+  hint?: 'leaves' | 'element'
   /** An order that explains the operations before the impossible one: its length, and its last operations. */
   prefix: { length: number; end: number[] } | null
 }

@@ -6,44 +6,35 @@
  * result is still impossible. Later reads are preferred, so that the finding covers as little time as possible.
  */
 import type { KeyHistory } from './partition.ts'
-import { search } from './search.ts'
-import { searchProblem } from './search-problem.ts'
-import type { LinearizabilityLimits, SearchResult } from './search-result.ts'
+import type { Decision } from './search/decision.ts'
+import type { Transitions } from './search/transitions.ts'
 import type { ShippedModel } from './shipped-model.ts'
-import type { Transitions } from './transitions.ts'
-
-/** Maximum steps of all searches for one result. */
-const CONFLICT_BUDGET = 100_000
 
 /**
  * Returns rows in the order of their calls. Returns none if the writes alone contradict the result, or if a limit is
  * reached: attribution relies on these reads, so each of them must be proven necessary.
  * @param impossible the row with the first return that cannot be explained
+ * @param verdictWithout decides the history up to that return, without these reads
  */
 export function conflictingReads(
   partition: KeyHistory,
   transitions: Transitions,
   impossible: number,
-  limits: LinearizabilityLimits,
+  verdictWithout: (reads: ReadonlySet<number>) => Decision['verdict'],
 ): readonly number[] {
   const { table } = partition
   const { revealingReads } = table.model as ShippedModel
   const returnedAt = table.returns[impossible]!
   const isRead = (row: number): boolean =>
-    !transitions.changing[transitions.classes[row]!]! || revealingReads?.includes(table.callOf(row).f) === true
+    !transitions.isWrite[transitions.classOf(row)] || revealingReads?.includes(table.callOf(row).f) === true
   const reads = partition.rows.filter(row => table.returns[row]! < returnedAt && isRead(row))
   const needed: number[] = []
-  let budget = Math.min(limits.budget, CONFLICT_BUDGET)
 
   /** The verdict with only the needed reads and the reads from this place on. */
-  const verdictFrom = (place: number): SearchResult['verdict'] => {
-    if (budget <= 0 || limits.deadline?.() === true) return 'unknown'
+  const verdictFrom = (place: number): Decision['verdict'] => {
     const omitted = new Set(reads.subarray(0, place))
     for (const row of needed) omitted.delete(row)
-    const problem = searchProblem(partition, transitions, returnedAt + 1, omitted)
-    const { verdict, steps } = search(problem, transitions, { ...limits, budget })
-    budget -= steps
-    return verdict
+    return verdictWithout(omitted)
   }
 
   let invalidFrom = 0

@@ -1,65 +1,36 @@
 /**
- * Decides the partitions of a history, each with the operations of one key, within one budget of steps. Each partition
- * first gets a small share, so that a hard partition does not hide a violation in another. Partitions without a verdict
- * are then searched again with larger shares.
+ * Lets the keys of a history take turns, so that a hard key does not hide a violation in another. Each round gives
+ * twice the work of the last, and a search goes on where it has paused.
  */
-import { type PartitionVerdict, decidePartition, type Engine } from './decide-partition.ts'
-import type { KeyHistory } from './partition.ts'
-import type { LinearizabilityResult } from './result.ts'
-import type { LinearizabilityLimits } from './search-result.ts'
-import type { Transitions } from './transitions.ts'
+import type { KeyCheck } from './key-check.ts'
+import { firstShare } from './search/decision.ts'
+import type { Work } from './search/work.ts'
 
-/** Steps for each partition in the first round. */
-const FIRST_SHARE = 20_000
-/** Each round repeats the searches with this many times the steps, so the earlier rounds together waste little. */
-const GROWTH = 8
-
-export interface Decisions {
-  /** By partition; undefined: the time was up before its first turn. */
-  readonly decisions: readonly (PartitionVerdict | undefined)[]
-  /** Of all searches together; see SearchResult. */
-  readonly steps: number
-  readonly configurations: number
-  /** Null: every partition is decided. `budget` also if a violation made it needless to decide the rest. */
-  readonly exhausted: LinearizabilityResult['exhausted']
+/** Ends at the first invalid key, when no key is waiting, or when the steps or the time are used up. */
+export function decideAll(keys: readonly KeyCheck[], work: Work): void {
+  let waiting = keys
+  for (let growth = 1; waiting.length > 0; growth *= 2) {
+    for (const [rank, key] of waiting.entries()) {
+      work.lookAtClock()
+      if (work.exhausted === 'time' || (work.exhausted === 'budget' && growth > 1)) return
+      const first = firstShare(key.partition.returned.length)
+      // In the first round, no key may use up the steps that the others need.
+      key.turn(
+        growth === 1 ? Math.min(first, work.left / (waiting.length - rank)) : first * Math.max(1, growth / (rank + 1)),
+      )
+      if (key.verdict === 'invalid') return
+      makeRoom(waiting, work)
+    }
+    // The key that is stuck earliest has the fewest orders to rule out, so it comes first and gets the most.
+    waiting = waiting
+      .filter(key => key.isWaiting)
+      .sort((a, b) => (a.decision?.explained ?? 0) - (b.decision?.explained ?? 0))
+  }
 }
 
-export const NOTHING_DECIDED: Decisions = { decisions: [], steps: 0, configurations: 0, exhausted: null }
-
-export function decideAll(
-  partitions: readonly KeyHistory[],
-  buildTransitions: () => Transitions,
-  engine: Engine,
-  { budget, deadline }: LinearizabilityLimits,
-): Decisions {
-  const decisions = partitions.map((): PartitionVerdict | undefined => undefined)
-  let steps = 0
-  let configurations = 0
-  const answer = (exhausted: Decisions['exhausted']): Decisions => ({ decisions, steps, configurations, exhausted })
-  let waiting = [...partitions.keys()]
-  let share = partitions.length === 1 ? budget : Math.min(FIRST_SHARE, Math.ceil(budget / partitions.length))
-  for (; ; share *= GROWTH) {
-    const hard: number[] = []
-    for (const place of waiting) {
-      if (deadline?.() === true) return answer('time')
-      // Every partition gets a first turn, even if no steps are left. Its model may have a monitor: an algorithm that
-      // decides without a search, and so without steps.
-      if (steps >= budget && decisions[place] !== undefined) return answer('budget')
-      const decision = decidePartition(partitions[place]!, buildTransitions, engine, {
-        budget: Math.min(share, budget - steps),
-        ...(deadline === undefined ? {} : { deadline }),
-      })
-      decisions[place] = decision
-      steps += decision.steps
-      configurations += decision.configurations
-      if (decision.exhausted === 'time') return answer('time')
-      if (decision.verdict === 'unknown') hard.push(place)
-    }
-    waiting = hard
-    if (waiting.length === 0) return answer(null)
-    // With the engine `monitor`, more steps do not help.
-    if (decisions[waiting[0]!]!.exhausted === 'monitor') return answer('monitor')
-    // One wrong partition decides the verdict: the other partitions need no more steps.
-    if (steps >= budget || decisions.some(one => one?.verdict === 'invalid')) return answer('budget')
-  }
+/** Gives up the largest searches while the memory is full. */
+export function makeRoom(keys: readonly KeyCheck[], work: Work): void {
+  if (work.exhausted !== 'memory') return
+  for (const key of keys.filter(one => one.isWaiting).sort((a, b) => b.bytes - a.bytes))
+    if (work.exhausted === 'memory') key.giveUp()
 }

@@ -10,9 +10,9 @@ import { LinearizabilityCheck, type LinearizabilityOptions } from './check-linea
 import { AT_START } from './initial-values.ts'
 import type { Model } from './model.ts'
 import { MODELS } from './models.ts'
-import type { Counterexample, LinearizabilityResult, OperationInfo } from './result.ts'
+import type { Counterexample, HardKey, LinearizabilityResult, OperationInfo } from './result.ts'
 import type { Json } from '../../src/history/operation.ts'
-import { listed } from '../../src/base/text/words.ts'
+import { count, listed } from '../../src/base/text/words.ts'
 import { show } from '../show.ts'
 import { coded } from '../verdict.ts'
 import { EVENT_PROCESS } from './model-events.ts'
@@ -86,23 +86,31 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
   }
 }
 
-/** Why the verdict is unknown, and how far the check got. */
+const LIMITS = {
+  time: 'The search was stopped',
+  budget: 'The limit of steps was reached',
+  memory: 'The limit of memory was reached',
+  monitor: 'No fast method can decide this history',
+}
+
+/** Why the verdict is unknown, how far the check got, and what made it hard. */
 function reasonOf({ exhausted, explored }: LinearizabilityResult): string {
   const { steps, configurations, partitions, decidedPartitions, stoppedAt } = explored
-  const what =
-    exhausted === 'time'
-      ? 'The search was stopped'
-      : exhausted === 'budget'
-        ? 'The limit of steps was reached'
-        : 'No fast method can decide this history'
   const where =
     stoppedAt === null
       ? ''
       : `${stoppedAt.key === null ? '' : ` of key ${JSON.stringify(stoppedAt.key)}`} at best ${stoppedAt.explained} of ${stoppedAt.of} completed operations were explained;`
   return (
-    `${what} after ${steps} steps:${where} ${configurations} configurations, ${decidedPartitions} of ${partitions} ` +
-    `${partitions === 1 ? 'object' : 'keys'} decided.`
+    `${LIMITS[exhausted!]} after ${steps} steps:${where} ${configurations} configurations, ${decidedPartitions} of ` +
+    `${partitions} ${partitions === 1 ? 'object' : 'keys'} decided.` +
+    (stoppedAt === null || exhausted === 'monitor' ? '' : ` ${difficultyOf(stoppedAt)}`)
   )
+}
+
+function difficultyOf({ concurrent, indeterminate, states }: HardKey): string {
+  const unknown = indeterminate === 0 ? '' : ` and ${count(indeterminate, 'write')} of unknown outcome`
+  const met = states === 0 ? '' : `, and had met ${count(states, 'state')}`
+  return `The search had to order ${count(concurrent, 'concurrent operation')}${unknown}${met}.`
 }
 
 function bodyOf({
@@ -114,6 +122,7 @@ function bodyOf({
   prefix,
   states,
   possible,
+  hint,
 }: Counterexample): FindingBody<'nonlinearizable'> {
   const where = key === null ? '' : ` on key ${JSON.stringify(key)}`
   const steps: ExplanationStep[] = [
@@ -126,6 +135,9 @@ function bodyOf({
       ),
       isReturn: true,
     },
+    ...(hint === undefined
+      ? []
+      : [{ text: `This rests on the model's hint \`${hint}\`; if that is wrong, the history may be valid.` }]),
   ]
   return {
     title:
@@ -140,6 +152,7 @@ function bodyOf({
       why,
       states: states.slice(),
       ...(possible && { possible: possible.slice() }),
+      ...(hint && { hint }),
       prefix: prefix === null ? null : { length: prefix.length, end: prefix.slice(-PREFIX_SHOWN) },
     },
     steps,

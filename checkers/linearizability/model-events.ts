@@ -46,8 +46,11 @@ export function withEvents(model: Model): Model {
     describe: (call: Call, output: Output) => (isEvent(call) ? textOf(call) : describeCall(model, call, output)),
     // A copy of a built-in model has these, but they know nothing of events.
     encoding: undefined,
-    effect: undefined,
+    neededWrites: undefined,
     monitor: undefined,
+    // Nor do hints.
+    leaves: undefined,
+    element: undefined,
   })
 }
 

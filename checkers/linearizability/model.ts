@@ -84,6 +84,16 @@ export interface Model<State = any> {
    */
   changes?(call: Call): boolean
   /**
+   * A hint: the state after an operation if its call and result alone determine it, as for a write or a read of the
+   * whole state; otherwise undefined. The search can then refute a history from that operation on.
+   */
+  leaves?(call: Call, output: Output): State | undefined
+  /**
+   * A hint for collections: the element that an operation concerns, or undefined. A legal sequence must stay legal with
+   * only the operations of any chosen elements, and some of those that have neither an element nor a known result.
+   */
+  element?(call: Call, output: Output): Json | undefined
+  /**
    * The key of a call. Operations on different keys are independent, so each key is checked separately
    * (P-compositionality).
    */
@@ -106,6 +116,8 @@ export function describeState(model: Model, state: unknown): string {
 }
 
 const SHOWN = 120
+
+const isScalar = (value: unknown): boolean => typeof value === 'number' || typeof value === 'string'
 
 function textOf(value: Json): string {
   const text = canonicalText(value)
@@ -135,6 +147,7 @@ export function canonicalText(value: Json, depth = 0): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)
   if (depth > MAX_VALUE_DEPTH)
     throw new TrialError('input', `A value is nested more than ${MAX_VALUE_DEPTH} levels deep.`)
+  if (Array.isArray(value) && value.every(isScalar)) return JSON.stringify(value)
   if (Array.isArray(value))
     return `[${(value as readonly Json[]).map(element => canonicalText(element, depth + 1)).join(',')}]`
   const object = value as { readonly [key: string]: Json }

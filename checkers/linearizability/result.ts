@@ -47,6 +47,8 @@ export interface Counterexample {
   readonly states: readonly string[]
   /** All results that `impossible` could have had. Absent unless they are known, as for the read of a register. */
   readonly possible?: readonly Json[]
+  /** The hint of a user's model that the refutation rests on. Absent: it rests on none. */
+  readonly hint?: 'leaves' | 'element'
 }
 
 /** The operations of one key in an order that explains all results; null: none was found within the budget. */
@@ -62,17 +64,28 @@ export interface Witness {
   readonly order: Int32Array | Float64Array
 }
 
+/** A key without a verdict, and what made it hard. */
+export interface HardKey {
+  readonly key: Json
+  /** How many of its completed operations were explained at best. */
+  readonly explained: number
+  readonly of: number
+  /** The completed operations that were open at that point, and the writes of unknown outcome before it. */
+  readonly concurrent: number
+  readonly indeterminate: number
+  /** The number of different states that the search has met. */
+  readonly states: number
+}
+
+/** The work up to the verdict, without that for the counterexamples. */
 interface Explored {
   readonly steps: number
   /** Number of configurations (the operations placed so far, and the state) that the searches have visited. */
   readonly configurations: number
   /** Number of parts of the history that are checked separately, one for each key. */
   readonly partitions: number
-  /**
-   * The partition at which the budget ran out: its key, and how many of its completed operations were explained at
-   * best.
-   */
-  readonly stoppedAt: { readonly key: Json; readonly explained: number; readonly of: number } | null
+  /** Only with `unknown`: the first partition without a verdict. */
+  readonly stoppedAt: HardKey | null
   readonly decidedPartitions: number
 }
 
@@ -85,13 +98,14 @@ export interface LinearizabilityResult {
   readonly operations: number
   readonly explored: Explored
   /**
-   * Only with `invalid`: one for each wrong partition, at most the first 8. Without a `deadline` they are built when
-   * they are first read.
+   * Only with `invalid`: one for each wrong partition, at most the first 8. They are built when they are first read,
+   * within a budget of their own.
    */
   readonly counterexamples: readonly Counterexample[]
+  /** The first wrong partition decides the verdict. The others get a short search when this is first read. */
   readonly wrongPartitions: number
   /** Only with `unknown`: the limit that was reached; `monitor`: no monitor can decide, and no search was allowed. */
-  readonly exhausted: 'budget' | 'time' | 'monitor' | null
+  readonly exhausted: 'budget' | 'time' | 'memory' | 'monitor' | null
   /** Only with `valid`: computes an order for each partition, if its engine can provide it. */
   readonly witness: () => readonly Witness[]
   /** Only with `valid`: an order for every partition; searches it where the engine provides none. */

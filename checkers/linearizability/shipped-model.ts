@@ -1,12 +1,11 @@
 /**
- * What the built-in models provide besides the specification: codes for their values, the value that an operation needs
- * and leaves if the state is one value, and a monitor that decides without a search.
+ * What the built-in models provide besides the specification: codes for their values, a rule for the search, and a
+ * monitor that decides without a search.
  */
 import type { Encoding } from './encoding.ts'
-import type { Call, Model } from './model.ts'
+import type { Call, Model, Output } from './model.ts'
 import type { OperationTable } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
-import type { EffectOf } from './reachable-effects.ts'
 import type { ResultTypes } from '../result-types.ts'
 
 export interface ShippedModel<State = any> extends Model<State> {
@@ -16,7 +15,15 @@ export interface ShippedModel<State = any> extends Model<State> {
   readonly encoding?: () => Encoding
   /** What is wrong with a call that no history of this model can contain, or undefined. */
   readonly refuses?: (call: Call) => string | undefined
-  readonly effect?: EffectOf
+  /**
+   * For each available write of unknown outcome, whether the search must try it next. False only if any order that
+   * continues with it can be rearranged to continue otherwise. `results` are those of the open reads.
+   */
+  readonly neededWrites?: (
+    state: State,
+    results: readonly Output[],
+    available: readonly { readonly call: Call; readonly times: number }[],
+  ) => readonly boolean[]
   readonly monitor?: ModelMonitor
   /** The state after these rows, precise enough for a description, without a step for every row. */
   readonly stateAfter?: (table: OperationTable, order: Int32Array) => State

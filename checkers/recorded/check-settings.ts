@@ -4,7 +4,7 @@ import type { DeliverySemantics } from '../collections/exactly-once-checker.ts'
 import type { GuaranteeConfig } from '../guarantees.ts'
 import { findModel } from '../isolation/consistency-models.ts'
 import type { VersionOrder } from '../isolation/register-versions.ts'
-import type { Engine } from '../linearizability/decide-partition.ts'
+import type { Engine } from '../linearizability/key-check.ts'
 import { LINEARIZABLE } from '../linearizability/linearizability-checker.ts'
 import type { CheckHistoryOptions } from './check-options.ts'
 

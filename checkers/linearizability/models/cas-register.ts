@@ -27,12 +27,7 @@ export const casRegister: ShippedModel<Json> = {
     return pair !== undefined && sameValue(pair[0], state) ? [true, pair[1]] : [false, state]
   },
   changes: ({ f }) => f !== 'read',
-  effect({ f, value }, output) {
-    if (f === 'write') return { leaves: value }
-    if (f === 'read') return output === undefined ? {} : { needs: output }
-    const pair = pairOf(value)
-    return pair === undefined ? {} : { needs: pair[0], leaves: pair[1] }
-  },
+  leaves: ({ f, value }, output) => (f === 'read' ? output : f === 'write' ? value : pairOf(value)?.[1]),
   encoding: () => new PlainEncoding(FUNCTIONS, ['read']),
 }
 

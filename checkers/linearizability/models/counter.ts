@@ -3,9 +3,9 @@
  * Whole numbers of any size; fractions are not allowed, because their sums depend on rounding.
  */
 import { PlainEncoding } from '../encoding.ts'
-import type { Call, Output } from '../model.ts'
 import { counterMonitor } from '../monitors/counter-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
+import { neededAdditions } from './needed-additions.ts'
 import { type Amount, amountOf, negated, plus } from '../../amount.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { IGNORED, WHOLE_NUMBER } from '../../result-types.ts'
@@ -24,16 +24,19 @@ export const counter: ShippedModel<Amount> = {
     return delta === undefined ? [false, state] : [true, plus(state, delta)]
   },
   changes: ({ f }) => f !== 'read',
+  leaves: ({ f }, output) => (f === 'read' && output !== undefined ? amountOf(output) : undefined),
+  neededWrites: (sum, results, available) =>
+    neededAdditions(
+      Number(sum),
+      results.flatMap(result => amountOf(result ?? null) ?? []).map(Number),
+      available.map(({ call, times }) => ({ amount: Number(deltaOf(call.f, call.value)), times })),
+    ),
   hash: state => (typeof state === 'number' ? state : String(state)),
   describeState: String,
   refuses: ({ f, value }) => (f === 'read' || deltaOf(f, value) !== undefined ? undefined : 'needs a whole number'),
   encoding: () => new PlainEncoding(FUNCTIONS, ['read']),
   monitor: (partition, until) => counterMonitor(partition, until, deltaOf),
 }
-
-/** What an operation adds, or the sum that it has read. NaN if that is no whole number. */
-export const amountIn = ({ f, value }: Call, output: Output): number =>
-  Number(f === 'read' ? amountOf(output ?? 0) : deltaOf(f, value))
 
 function deltaOf(f: string, value: Json): Amount | undefined {
   const size = value === null && f !== 'add' ? 1 : amountOf(value)

@@ -1,6 +1,6 @@
 /** `enqueue v`; `dequeue` returns the oldest element, or null if the queue is empty. */
 import { PlainEncoding } from '../encoding.ts'
-import { canonicalText } from '../model.ts'
+import { type Call, canonicalText, type Output } from '../model.ts'
 import { queueMonitor } from '../monitors/queue-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import type { Json } from '../../../src/history/operation.ts'
@@ -22,11 +22,17 @@ export const fifoQueue: ShippedModel<readonly string[]> = {
     return [isRight, state.slice(1)]
   },
   changes: () => true,
+  element: elementOfQueue,
   hash: state => state.join(' '),
   describeState: describeElements,
   encoding: () => new PlainEncoding(FUNCTIONS, ['dequeue']),
   // `true`: elements must come out in the order in which they went in.
   monitor: (partition, until) => queueMonitor(partition, until, true),
+}
+
+/** The result "empty" counts as the element null: it stays right if the other elements are left out. */
+export function elementOfQueue({ f, value }: Call, output: Output): Json | undefined {
+  return f === 'enqueue' ? value : output
 }
 
 export function describeElements(state: readonly string[]): string {

@@ -15,7 +15,7 @@ export const mutex: ShippedModel<boolean> = {
   init: false,
   step: (held, { f }) => (f === 'acquire' ? [!held, true] : [held, false]),
   changes: () => true,
-  effect: ({ f }) => ({ needs: f === 'release', leaves: f === 'acquire' }),
+  leaves: ({ f }) => f === 'acquire',
   describeState: held => (held ? 'held' : 'free'),
   encoding: () => new PlainEncoding(FUNCTIONS, FUNCTIONS),
 }

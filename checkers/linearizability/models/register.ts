@@ -20,7 +20,7 @@ export function registerNamed(name: string, describes: string, read: string, wri
     step: (state, { f, value }, output) =>
       f === write ? [true, value] : [output === undefined || sameValue(output, state), state],
     changes: ({ f }) => f === write,
-    effect: ({ f, value }, output) => (f === write ? { leaves: value } : output === undefined ? {} : { needs: output }),
+    leaves: ({ f, value }, output) => (f === write ? value : output),
     encoding: () => new PlainEncoding(functions, [read]),
     monitor: registerMonitor,
     stateAfter(table, order) {

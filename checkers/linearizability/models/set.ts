@@ -1,4 +1,5 @@
 /** `add v`, `remove v`, `contains v` (returns true or false), and `read`, which returns all elements in any order. */
+import { countBelow } from '../count-below.ts'
 import { SetEncoding } from '../set-encoding.ts'
 import { canonicalText } from '../model.ts'
 import { setMonitor } from '../monitors/set-monitor.ts'
@@ -21,13 +22,18 @@ export const set: ShippedModel<readonly string[]> = {
   init: [],
   step(state, { f, value }, output) {
     const element = canonicalText(value)
-    if (f === 'add') return [true, state.includes(element) ? state : [...state, element].sort()]
-    if (f === 'remove') return [true, state.filter(other => other !== element)]
+    const at = countBelow(state, element)
+    const isInside = state[at] === element
+    if (f === 'add') return [true, isInside ? state : state.toSpliced(at, 0, element)]
+    if (f === 'remove') return [true, isInside ? state.toSpliced(at, 1) : state]
     if (output === undefined) return [true, state]
-    if (f === 'contains') return [output === state.includes(element), state]
+    if (f === 'contains') return [output === isInside, state]
     return [isSet(output, state), state]
   },
   changes: ({ f }) => f === 'add' || f === 'remove',
+  leaves: ({ f }, output) =>
+    f === 'read' && Array.isArray(output) ? output.map(one => canonicalText(one as Json)).sort() : undefined,
+  element: ({ f, value }) => (f === 'read' ? undefined : value),
   hash: state => state.join(' '),
   describeState: state =>
     `{${state.slice(0, 20).join(' ')}${state.length > 20 ? ` ... ${state.length} elements` : ''}}`,

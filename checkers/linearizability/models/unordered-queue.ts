@@ -3,7 +3,7 @@ import { PlainEncoding } from '../encoding.ts'
 import { canonicalText } from '../model.ts'
 import { queueMonitor } from '../monitors/queue-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
-import { describeElements } from './fifo-queue.ts'
+import { describeElements, elementOfQueue } from './fifo-queue.ts'
 import { QUEUE_RESULTS } from '../../result-types.ts'
 
 const FUNCTIONS = ['enqueue', 'dequeue']
@@ -28,6 +28,7 @@ export const unorderedQueue: ShippedModel<readonly string[]> = {
     return at < 0 ? [] : [state.toSpliced(at, 1)]
   },
   changes: () => true,
+  element: elementOfQueue,
   hash: state => state.join(' '),
   describeState: describeElements,
   encoding: () => new PlainEncoding(FUNCTIONS, ['dequeue']),

@@ -1,0 +1,62 @@
+/**
+ * Checks an order by the definition of linearizability. It calls the model itself, and uses no cache, hint or numbered
+ * state. So neither a fault of the search nor a `hash` that confuses two states can make a history valid.
+ */
+import { TrialError } from '../../src/base/trial-error.ts'
+import { describeCall, type Model } from './model.ts'
+import type { KeyHistory } from './partition.ts'
+
+/**
+ * @param explained so many of the operations that return first must be in the order
+ * @param choose picks one of several states after the operation at this index of the order
+ * @returns the state after the order
+ * @throws TrialError('usage') if the model refuses a step
+ */
+export function replay(
+  { table, first, end, returned }: KeyHistory,
+  order: Int32Array,
+  explained: number,
+  choose: (states: readonly unknown[], index: number) => unknown = states => states[0],
+): unknown {
+  const { model, calls, returns } = table
+  const isPlaced = new Uint8Array(end - first)
+  let lastCall = -1
+  let state: unknown = model.init
+  for (let i = 0; i < order.length; i++) {
+    const row = order[i]!
+    if (isPlaced[row - first] !== 0 || returns[row]! < lastCall)
+      throw new Error(`the order has operation ${table.indexOf(row)} twice, or too late`)
+    isPlaced[row - first] = 1
+    lastCall = Math.max(lastCall, calls[row]!)
+    const call = table.callOf(row)
+    const output = table.outputOf(row)
+    let isLegal: boolean
+    if (model.branches === undefined) {
+      const result = model.step(state, call, output)
+      isLegal = result[0]
+      state = result[1]
+    } else {
+      const states = model.branches(state, call, output)
+      isLegal = states.length > 0
+      state = states.length > 1 ? choose(states, i) : states[0]
+    }
+    if (!isLegal)
+      throw inconsistent(model, `"${describeCall(model, call, output)}" was legal in the search, but is not`)
+  }
+  for (let i = 0; i < explained; i++)
+    if (isPlaced[returned[i]! - first] === 0)
+      throw new Error(`the order lacks operation ${table.indexOf(returned[i]!)}`)
+  return state
+}
+
+/** @param hint the user's hint that may be the cause */
+export function inconsistent(model: Model, what: string, hint?: string): TrialError {
+  return new TrialError(
+    'usage',
+    `The model ${model.name} contradicts itself: ${what} when the same order is replayed.`,
+    hint === undefined
+      ? '`step` must depend only on its arguments, and not change the state in place. `hash` must tell different ' +
+          'states apart, and a state that is no JSON, such as a Map, needs one.'
+      : `The refutation rests on \`${hint}\`. Correct it, or remove it: it only makes the search faster.`,
+  )
+}
