@@ -19,6 +19,7 @@ import { TrialError } from '../../src/base/trial-error.ts'
 import { withHistoryFile } from '../../src/history/history-file.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import { printTable } from '../figures.ts'
+import { optionsOf } from './history-kinds.ts'
 import { porcupineHistories } from './porcupine-histories.ts'
 
 interface Sample {
@@ -45,7 +46,7 @@ function sampleOf(
 const ofPorcupine = (folder: string): Sample[] =>
   porcupineHistories(folder).map(one => ({
     ...one,
-    check: () => checkLinearizability(one.history(), one.kind.options),
+    check: () => checkLinearizability(one.history(), optionsOf(one.kind)),
   }))
 
 /** Knossos's tests begin with these values. */

@@ -20,12 +20,15 @@ import {
   uniqueRegister,
 } from './simulated-clients.ts'
 
-export function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean): CaseChecker {
+/** @param isExplained also builds the witness or the counterexamples */
+export function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean, isExplained = true): CaseChecker {
   const check = new LinearizabilityCheck(deadline === undefined ? options : { ...options, deadline })
   return {
     add: operation => void check.add(operation),
     finish() {
-      const { verdict, explored, witness, engines, wrongPartitions, counterexamples } = check.finish()
+      const result = check.finish()
+      if (!isExplained) return { verdict: result.verdict }
+      const { verdict, explored, witness, engines, wrongPartitions, counterexamples } = result
       const placed = witness().reduce((sum, { order }) => sum + order.length, 0)
       return {
         verdict,

@@ -6,6 +6,9 @@
  *   --repeats N      number of new processes for each case
  *   --list           names only
  *   --porcupine      cold and warm times beside Porcupine instead, for its own histories; needs Go
+ *   --hard           verdicts beside Porcupine instead, for 54 generated histories
+ *   --folder DIR     the same for the files in DIR, with names such as queue-wide-valid.jsonl
+ *   --no-hints       with these three: the models that stand for a user's have no hints
  *
  * Exits with 1 if a verdict is not the expected one. A missed performance aim is shown, but is no failure, because
  * machines differ.
@@ -17,11 +20,11 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import type { Case } from './case.ts'
+import { isHistoryKind, optionsOf } from './history-kinds.ts'
 import { ISOLATION_CASES } from './isolation-cases.ts'
-import { LINEARIZABILITY_CASES } from './linearizability-cases.ts'
+import { checkerOf, LINEARIZABILITY_CASES } from './linearizability-cases.ts'
 import { type Measured, measureCase, writeCase } from './measure-case.ts'
-import { PORCUPINE_CHECKERS } from './porcupine-histories.ts'
-import { printSideBySide } from './side-by-side.ts'
+import { hardHistories, historiesIn, printSideBySide, printVerdicts } from './side-by-side.ts'
 
 const CASES: readonly Case[] = [...LINEARIZABILITY_CASES, ...ISOLATION_CASES]
 
@@ -113,6 +116,10 @@ interface Flags {
   readonly repeats: string
   readonly list?: boolean
   readonly porcupine?: boolean
+  readonly hard?: boolean
+  readonly folder?: string
+  readonly hints: boolean
+  readonly explain?: boolean
   readonly write?: string
   readonly measure?: string
   readonly checks: number
@@ -126,24 +133,34 @@ const command = new Command('bench:checkers')
   .option('--repeats <N>', 'processes a case', '3')
   .option('--list', 'names of the cases')
   .option('--porcupine', 'cold and warm times beside Porcupine, for its own histories')
+  .option('--hard', 'verdicts beside Porcupine, for generated histories')
+  .option('--folder <DIR>', 'verdicts beside Porcupine, for files with names such as queue-wide-valid.jsonl')
+  .option('--no-hints', "beside Porcupine: users' models have no hints")
   .option('--write <CASE>', 'write its history to the file')
-  .option('--measure <CASE>', 'check the file as this case')
+  .option('--measure <CASE>', 'check the file as this case, or as a history of this kind')
+  .option('--explain', 'with --measure and a kind: also build the witness or the counterexamples')
   .option('--checks <N>', 'with --measure: checks in this process, each with a line of output', Number, 1)
-  .option('--limit <SECONDS>', 'with --measure or --porcupine: processor time for a check of linearizability', Number)
+  .option('--limit <SECONDS>', 'with --measure, or beside Porcupine: processor time for a check of linearizability', Number)
   .parse()
 const flags = command.opts<Flags>()
 const positionals = command.args
 
 if (flags.write !== undefined) writeCase(caseNamed(flags.write), positionals[0]!)
 else if (flags.measure !== undefined) {
-  const one = PORCUPINE_CHECKERS.find(({ name }) => name === flags.measure) ?? caseNamed(flags.measure)
+  const { measure, hints, explain = false } = flags
+  const one: Pick<Case, 'checker'> = isHistoryKind(measure)
+    ? { checker: deadline => checkerOf(optionsOf(measure, hints), deadline, explain) }
+    : caseNamed(measure)
   for (let i = 0; i < flags.checks; i++) {
     const measured = measureCase(one, positionals[0]!, flags.limit)
     console.log(JSON.stringify(measured))
     if (measured.verdict === 'unknown') break
   }
-} else if (flags.porcupine === true) printSideBySide(Number(flags.repeats), flags.limit ?? 10)
-else if (flags.list === true) for (const { name } of CASES) console.log(name)
+} else if (flags.porcupine === true) printSideBySide(Number(flags.repeats), { limitSeconds: flags.limit ?? 10, hints: flags.hints })
+else if (flags.hard === true || flags.folder !== undefined) {
+  const histories = flags.folder === undefined ? hardHistories() : historiesIn(flags.folder)
+  if (!printVerdicts(histories, { limitSeconds: flags.limit ?? 1.5, hints: flags.hints })) process.exitCode = 1
+} else if (flags.list === true) for (const { name } of CASES) console.log(name)
 else {
   const cases = CASES.filter(({ name }) => name.includes(flags.only ?? ''))
   const rows: Row[] = []

@@ -5,63 +5,31 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Verdict } from '../../checkers/contract.ts'
-import type { LinearizabilityOptions } from '../../checkers/linearizability/check-linearizability.ts'
-import type { Model } from '../../checkers/linearizability/model.ts'
-import { casRegister } from '../../checkers/linearizability/models/cas-register.ts'
 import { withHistoryFile } from '../../src/history/history-file.ts'
 import type { History, Json } from '../../src/history/operation.ts'
-import type { Case } from './case.ts'
-import { checkerOf } from './linearizability-cases.ts'
+import type { HistoryKind } from './history-kinds.ts'
 
-/** No built-in model appends to a string, so this one is written as a user would write it. */
-const text: Model<string> = {
-  name: 'text',
-  describes: 'one string: get, put, append',
-  functions: ['get', 'put', 'append'],
-  init: '',
-  step(state, { f, value }, output) {
-    if (f === 'get') return [output === undefined || output === state, state]
-    return [true, (f === 'append' ? state : '') + (value as string)]
-  },
-  changes: ({ f }) => f !== 'get',
-  hash: state => state,
-}
-
-interface Kind extends Pick<Case, 'name' | 'checker'> {
-  readonly options: LinearizabilityOptions
-}
-
-const kindOf = (name: string, options: LinearizabilityOptions): Kind => ({
-  name,
-  options,
-  checker: deadline => checkerOf(options, deadline),
-})
-
-const ETCD = kindOf('etcd', { model: casRegister })
-const KV = kindOf('kv', { model: text, independent: true })
-export const PORCUPINE_CHECKERS = [ETCD, KV]
-
-export interface PorcupineHistory {
+export interface NamedHistory {
   readonly name: string
-  readonly kind: Kind
-  readonly expect: Verdict
+  readonly kind: HistoryKind
+  readonly expect: Verdict | undefined
   readonly history: () => History
 }
 
-const read = (path: string): History => withHistoryFile(path, {}, reader => [...reader])
+export const readHistory = (path: string): History => withHistoryFile(path, {}, reader => [...reader])
 
-export function porcupineHistories(folder: string): PorcupineHistory[] {
+export function porcupineHistories(folder: string): (NamedHistory & { readonly expect: Verdict })[] {
   const tests = readFileSync(join(folder, 'porcupine_test.go'), 'utf8')
   const logs = [...tests.matchAll(/checkJepsen\(t, (\d+), (true|false)\)/g)].map(([, number, isValid]) => {
     const name = `etcd_${number!.padStart(3, '0')}.log`
-    const history = () => read(join(folder, 'test_data/jepsen', name))
-    return { name, kind: ETCD, expect: isValid === 'true' ? 'valid' : 'invalid', history } as const
+    const history = () => readHistory(join(folder, 'test_data/jepsen', name))
+    return { name, kind: 'cas', expect: isValid === 'true' ? 'valid' : 'invalid', history } as const
   })
   const stores = readdirSync(join(folder, 'test_data/kv')).map(name => {
     // These files have the key in a field of its own.
     const history = () =>
-      read(join(folder, 'test_data/kv', name)).map(one => ({ ...one, value: [one['key'] as Json, one.value] }))
-    return { name, kind: KV, expect: name.endsWith('-ok.txt') ? 'valid' : 'invalid', history } as const
+      readHistory(join(folder, 'test_data/kv', name)).map(one => ({ ...one, value: [one['key'] as Json, one.value] }))
+    return { name, kind: 'text', expect: name.endsWith('-ok.txt') ? 'valid' : 'invalid', history } as const
   })
   return [...logs, ...stores]
 }

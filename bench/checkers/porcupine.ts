@@ -1,9 +1,10 @@
-/** Runs Porcupine on histories of registers or strings, through the Go program in `test/e2e/porcupine`. */
+/** Runs Porcupine through the Go program in `test/e2e/porcupine`. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import type { Verdict } from '../../checkers/contract.ts'
 import { PACKAGE } from '../../src/base/package-folder.ts'
 import type { History, Json } from '../../src/history/operation.ts'
+import type { HistoryKind } from './history-kinds.ts'
 
 export interface TimedVerdict {
   readonly verdict: Verdict
@@ -29,17 +30,18 @@ export const porcupineFolder = (): string =>
  * unknown, and those after it get no answer.
  */
 export function askPorcupine(
+  kind: HistoryKind,
   histories: readonly History[],
   independent: boolean,
   limitSeconds: number,
 ): readonly TimedVerdict[] {
   const lines = histories.map(history =>
-    history.map(({ process, type, f, value: given }) => {
+    history.filter(({ process }) => process !== 'nemesis').map(({ process, type, f, value: given }) => {
       const [key, value] = independent && Array.isArray(given) ? (given as Json[]) : [null, given]
       return { process, type, f, key: JSON.stringify(key), value }
     }),
   )
-  return runGo(['run', '.', '-limit', `${limitSeconds}s`], lines.map(line => JSON.stringify(line)).join('\n'))
+  return runGo(['run', '.', '-kind', kind, '-limit', `${limitSeconds}s`], lines.map(line => JSON.stringify(line)).join('\n'))
     .trim()
     .split('\n')
     .map(line => JSON.parse(line) as TimedVerdict)

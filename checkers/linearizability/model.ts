@@ -7,6 +7,7 @@ import { TrialError } from '../../src/base/trial-error.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { MAX_VALUE_DEPTH } from '../../src/history/validate.ts'
 import type { ResultType } from '../result-types.ts'
+import { stateText } from './state-text.ts'
 
 /** The invocation of an operation: its function and argument. */
 export interface Call {
@@ -70,7 +71,7 @@ export interface Model<State = any> {
   onFaults?(state: State, affected: 'all' | readonly string[]): State
   /**
    * Equal states have equal hashes.
-   * @default the state as JSON with sorted keys
+   * @default the state as text, with the keys of objects sorted
    */
   hash?(state: State): string | number
   /**
@@ -112,17 +113,15 @@ export function describeCall(model: Model, call: Call, output: Output): string {
 }
 
 export function describeState(model: Model, state: unknown): string {
-  return model.describeState === undefined ? textOf(state as Json) : model.describeState(state)
+  return model.describeState === undefined ? shortened(stateText(state, part => part)) : model.describeState(state)
 }
 
 const SHOWN = 120
 
 const isScalar = (value: unknown): boolean => typeof value === 'number' || typeof value === 'string'
 
-function textOf(value: Json): string {
-  const text = canonicalText(value)
-  return text.length > SHOWN ? `${text.slice(0, SHOWN)}...` : text
-}
+const shortened = (text: string): string => (text.length > SHOWN ? `${text.slice(0, SHOWN)}...` : text)
+const textOf = (value: Json): string => shortened(canonicalText(value))
 
 /**
  * Returns whether two values are equal as JSON, whatever the order of their keys.

@@ -55,8 +55,6 @@ export class OperationTable {
   /** The largest `index` of all operations. */
   largestIndex = 0
   private readonly functions = new Map<string, number>()
-  /** By function: whether it may change a state. Undefined: `changes` must decide for each call. */
-  private readonly changing: readonly boolean[] | undefined
   /** By function: whether the model ignores its result. */
   private readonly ignored: readonly boolean[]
   /** Each input is the pair of a client and its argument. */
@@ -85,11 +83,6 @@ export class OperationTable {
     this.encoding = model.encoding?.() ?? new PlainEncoding()
     model.functions.forEach((f, code) => this.functions.set(f, code))
     if (model.functions.length > 255) throw new TrialError('usage', `Model ${model.name} has more than 255 functions.`)
-    const { changes } = model
-    this.changing =
-      changes === undefined || this.partition !== undefined
-        ? undefined
-        : model.functions.map(f => changes({ f, value: null }))
   }
 
   /** @param client only for a model that uses events */
@@ -199,7 +192,6 @@ export class OperationTable {
   }
 
   private changes(row: number): boolean {
-    if (this.changing !== undefined) return this.changing[this.f[row]!]!
     return this.model.changes === undefined || this.model.changes(this.callOf(row))
   }
 

@@ -8,7 +8,7 @@ import type { KeyHistory } from './partition.ts'
 
 /**
  * @param explained so many of the operations that return first must be in the order
- * @param choose picks one of several states after the operation at this index of the order
+ * @param choose returns the place of one of several states after the operation at this index of the order
  * @returns the state after the order
  * @throws TrialError('usage') if the model refuses a step
  */
@@ -16,7 +16,7 @@ export function replay(
   { table, first, end, returned }: KeyHistory,
   order: Int32Array,
   explained: number,
-  choose: (states: readonly unknown[], index: number) => unknown = states => states[0],
+  choose: (states: readonly unknown[], index: number) => number = () => 0,
 ): unknown {
   const { model, calls, returns } = table
   const isPlaced = new Uint8Array(end - first)
@@ -38,7 +38,7 @@ export function replay(
     } else {
       const states = model.branches(state, call, output)
       isLegal = states.length > 0
-      state = states.length > 1 ? choose(states, i) : states[0]
+      state = states[states.length > 1 ? choose(states, i) : 0]
     }
     if (!isLegal)
       throw inconsistent(model, `"${describeCall(model, call, output)}" was legal in the search, but is not`)
@@ -56,7 +56,7 @@ export function inconsistent(model: Model, what: string, hint?: string): TrialEr
     `The model ${model.name} contradicts itself: ${what} when the same order is replayed.`,
     hint === undefined
       ? '`step` must depend only on its arguments, and not change the state in place. `hash` must tell different ' +
-          'states apart, and a state that is no JSON, such as a Map, needs one.'
+          'states apart.'
       : `The refutation rests on \`${hint}\`. Correct it, or remove it: it only makes the search faster.`,
   )
 }

@@ -87,7 +87,7 @@ export class Pairing<R extends IdentifiedRecord> {
   }
 }
 
-function countsOf({ partitions }: TopicRecords<IdentifiedRecord>, ids: number): Uint32Array {
+export function countsOf({ partitions }: TopicRecords<IdentifiedRecord>, ids: number): Uint32Array {
   const counts = new Uint32Array(ids)
   for (const { records } of partitions) for (const { id } of records) counts[id]!++
   return counts

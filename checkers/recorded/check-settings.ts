@@ -6,6 +6,7 @@ import { findModel } from '../isolation/consistency-models.ts'
 import type { VersionOrder } from '../isolation/register-versions.ts'
 import type { Engine } from '../linearizability/key-check.ts'
 import { LINEARIZABLE } from '../linearizability/linearizability-checker.ts'
+import type { Model } from '../linearizability/model.ts'
 import type { CheckHistoryOptions } from './check-options.ts'
 
 export const DEFAULT_CHECKER = 'kafka-log'
@@ -31,6 +32,8 @@ export interface CheckSettings {
   readonly hasDefaultChecker?: boolean
   /** Model of the checker `linearizable`. */
   readonly model: string | undefined
+  /** If `model` names a file: what it exports. The thread of the check loads it, since functions cannot be sent. */
+  readonly usersModel?: Model
   /** Initial value of the model's object; null: it has no value yet; undefined: the default of the model. */
   readonly initial?: Json | undefined
   /** Also return an order that explains a valid history. */

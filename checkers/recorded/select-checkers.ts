@@ -59,14 +59,13 @@ export function selectCheckers(settings: CheckSettings, expired: () => boolean =
 }
 
 function linearizable(
-  { model, engine, steps, initial }: CheckSettings,
+  { model, usersModel, engine, steps, initial }: CheckSettings,
   deadline: () => boolean,
   independent: boolean,
 ): Checker {
   if (model === undefined)
     throw new TrialError('usage', 'the checker linearizable needs a model', `--model ${Object.keys(MODELS).join('|')}`)
-  const name = oneOf('model', model, Object.keys(MODELS))
-  const checker = linearizabilityChecker(MODELS[name]!, {
+  const checker = linearizabilityChecker(usersModel ?? MODELS[oneOf('model', model, Object.keys(MODELS))]!, {
     independent,
     deadline,
     engine: engine ?? 'auto',
@@ -74,7 +73,7 @@ function linearizable(
     ...(steps === undefined ? {} : { budget: steps }),
   })
   // EDN histories may hold the value of a set as an EDN set instead of a list.
-  if (name !== 'set') return checker
+  if (model !== 'set') return checker
   return {
     ...checker,
     check: (history, context) => checker.check(history.map(withLists), context),

@@ -69,6 +69,7 @@ export class BestFirstSearch {
   /** The work since the search has reached the furthest position. */
   stuckFor = 0
   private readonly guess: Guess | undefined
+  private readonly neededWrites: ShippedModel['neededWrites']
   private readonly configurations: Configurations
   private readonly frontier: Frontier
   /** The first configuration at the furthest position. */
@@ -77,6 +78,7 @@ export class BestFirstSearch {
   constructor(problem: Problem, guess?: Guess) {
     this.problem = problem
     this.guess = guess
+    this.neededWrites = (problem.transitions.model as ShippedModel).neededWrites
     this.configurations = new Configurations(problem)
     this.frontier = new Frontier(this.configurations, problem.count)
     this.extend(NONE, -1, 0)
@@ -190,7 +192,7 @@ export class BestFirstSearch {
   /** Of the first unused operation of each kind, those that the model does not rule out. */
   private neededOf(one: number, unused: readonly number[]): readonly number[] {
     const { transitions, classes, from, open, lists, isWrite } = this.problem
-    const { neededWrites } = transitions.model as ShippedModel
+    const { neededWrites } = this
     const { data } = this.configurations
     const p = data[one + POSITION]!
     // A counterexample lists the states at the furthest position, also those that lead no further.
@@ -292,6 +294,8 @@ export class BestFirstSearch {
       if (problem.has(data, set, x))
         cost += isWrite[x] === 1 ? COST_OF_EARLY_WRITE + 32 - Math.clz32(x - p) : COST_OF_EARLY_READ
     }
+    // If the model has chosen the optional writes, each brings a read closer, so the search goes on depth first.
+    if (this.neededWrites !== undefined) return cost
     for (let word = readsEnd; word < words; word++)
       for (let left = data[set + word]!; left !== 0; left &= left - 1) cost += COST_OF_OPTIONAL
     return cost

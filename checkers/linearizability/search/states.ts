@@ -1,6 +1,6 @@
 /** Numbers the states of a model as they appear, from 0 for the initial state. Equal states get the same number. */
-import type { Json } from '../../../src/history/operation.ts'
-import { canonicalText, type Model } from '../model.ts'
+import type { Model } from '../model.ts'
+import { stateText } from '../state-text.ts'
 import type { Work } from './work.ts'
 
 /** For the entries in the map and the list, and the headers of the state and its hash. */
@@ -26,7 +26,7 @@ export class States {
   numberOf(state: unknown): number {
     const { model, values } = this
     const isScalar = model.hash === undefined && typeof state !== 'object'
-    const hash = isScalar ? state : model.hash === undefined ? canonicalText(state as Json) : model.hash(state)
+    const hash = isScalar ? state : model.hash === undefined ? stateText(state) : model.hash(state)
     const numbers = isScalar ? this.scalars : this.byHash
     // Copying and hashing a large state takes longer, and the budget should limit time for every model.
     const bytes = bytesOf(state) + (hash === state ? 0 : bytesOf(hash))

@@ -2,6 +2,7 @@
  * The model of one key as integers, which are all that the search handles. Operations with equal calls and equal
  * results form a class, and `next` maps a state and a class to the next state.
  */
+import { TrialError } from '../../../src/base/trial-error.ts'
 import type { Call, Model, Output } from '../model.ts'
 import type { OperationTable } from '../operation-table.ts'
 import type { KeyHistory } from '../partition.ts'
@@ -95,6 +96,7 @@ export class Transitions {
     work.spent += WORK_OF_MODEL
     if (model.branches === undefined) {
       const result = model.step(before, this.calls[cls]!, this.outputs[cls])
+      if (!Array.isArray(result) || (result[0] && result.length < 2)) throw this.mistake(cls, 'does not return [ok, next]')
       return result[0] ? this.arrive(state, cls, result[1]) : ILLEGAL
     }
     const branches = model.branches(before, this.calls[cls]!, this.outputs[cls])
@@ -106,9 +108,20 @@ export class Transitions {
   }
 
   private arrive(state: number, cls: number, after: unknown): number {
-    const next = after === this.states.values[state] ? state : this.states.numberOf(after)
+    const isSame = after === this.states.values[state]
+    // A write that returns the object which it got may have changed it.
+    const next = isSame && !(this.isWrite[cls] && typeof after === 'object') ? state : this.states.numberOf(after)
+    if (isSame && next !== state) throw this.mistake(cls, 'changes the state in place')
     this.hints.checkStep(state, cls, next)
     return next
+  }
+
+  private mistake(cls: number, what: string): TrialError {
+    return new TrialError(
+      'usage',
+      `For \`${this.calls[cls]!.f}\`, \`step\` of the model ${this.model.name} ${what}.`,
+      'Return whether the result is correct, and a new state, as in [true, [...state, value]].',
+    )
   }
 
   private growCache(): void {

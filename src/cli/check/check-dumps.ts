@@ -4,11 +4,11 @@ import type { CheckProgress } from '../../../checkers/recorded/recorded-check.ts
 import { count, listed } from '../../base/text/words.ts'
 import type { CheckOutcome, CheckRequest, DumpFiles } from './check-request.ts'
 import type { DumpFile } from '../../formats/dumps/record-id.ts'
-import { pageOf } from './page-of.ts'
+import { canReadAgain, pageOf } from './page-of.ts'
 import { type ComparedDumps, dumpFindings, placeOf } from './dump-findings.ts'
 import { checkPairs } from './check-pairs.ts'
-import { Pairing } from '../../../checkers/pairing/pair-records.ts'
-import { type Dump, IdTable, readDump } from '../../formats/dumps/read-dump.ts'
+import { countsOf, Pairing } from '../../../checkers/pairing/pair-records.ts'
+import { addContents, type Dump, type DumpOptions, IdTable, readDump } from '../../formats/dumps/read-dump.ts'
 import { inputsSharingAnId } from '../../../checkers/pairing/shared-ids.ts'
 import { coded, deriveVerdict, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 
@@ -18,12 +18,20 @@ export function checkDumps(request: CheckRequest, files: DumpFiles, report: (pro
   const table = new IdTable()
   // Otherwise the tombstones of one side would have no counterparts.
   const keepsTombstones = ![files.input, files.output].some(({ id }) => id.startsWith('value'))
-  const read = (file: DumpFile, before: number): Dump =>
-    readDump(file, table, keepsTombstones, records =>
-      report({ operations: before + records, doing: `reading '${file.path}'`, results: [] }),
-    )
-  const input = read(files.input, 0)
-  const output = read(files.output, input.records)
+  const read = (file: DumpFile, before: number, needsContent: DumpOptions['needsContent']): Dump =>
+    readDump(file, {
+      table,
+      keepsTombstones,
+      needsContent,
+      report: records => report({ operations: before + records, doing: `reading '${file.path}'`, results: [] }),
+    })
+  // Which ids repeat is known only at the end of the input, and a pipe cannot be read a second time.
+  const isFile = canReadAgain(files.input.path)
+  const input = read(files.input, 0, () => !isFile)
+  const inputs = countsOf(input, table.ids.length)
+  const isRepeated = (id: number): boolean => id < inputs.length && inputs[id]! > 1
+  if (isFile) addContents(input, isRepeated)
+  const output = read(files.output, input.records, isRepeated)
   const operations = input.records + output.records
   report({ operations, doing: 'comparing the dumps', results: [] })
 

@@ -12,6 +12,8 @@ type DumpCounts = Readonly<Record<'records' | 'tombstones', number>>
 export interface CheckRequest extends CheckSettings {
   /** Of the history, or of the input's dump. */
   readonly path: string
+  /** The module of a user's model, if `model` names one. */
+  readonly modelFile?: string
   /** Absent: a history is checked. */
   readonly dumps?: DumpFiles
   readonly format: ReadFormat | undefined

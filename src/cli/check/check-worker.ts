@@ -1,10 +1,22 @@
 /** Worker thread of `trial check`. Receives one request at its start; a shared flag requests it to stop early. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { checkFile } from './check-file.ts'
-import type { CheckRequest } from './check-request.ts'
+import type { CheckOutcome, CheckRequest } from './check-request.ts'
 
 const { request, flag } = workerData as { readonly request: CheckRequest; readonly flag: Int32Array }
 
 const mustStop = (): boolean => Atomics.load(flag, 0) !== 0
-const outcome = checkFile(request, mustStop, progress => parentPort!.postMessage(progress))
-parentPort!.postMessage(outcome)
+const check = (what: CheckRequest): CheckOutcome => checkFile(what, mustStop, progress => parentPort!.postMessage(progress))
+
+async function checkWithModel(file: string): Promise<CheckOutcome> {
+  // Loaded here, because most checks need no user's code.
+  const { asMistakeOfModel, loadModel } = await import('./load-model.ts')
+  const usersModel = await loadModel(file)
+  try {
+    return check({ ...request, usersModel })
+  } catch (error) {
+    throw asMistakeOfModel(error, file)
+  }
+}
+
+parentPort!.postMessage(request.modelFile === undefined ? check(request) : await checkWithModel(request.modelFile))

@@ -64,7 +64,7 @@ interface CheckFlags extends CommonFlags, DumpFlags, KafkaFlags, ReporterFlags {
 const SHORT_HELP: ShortHelp = {
   options: [
     ['--checkers', `what to look for, such as list-append or bank; default: ${DEFAULT_CHECKER}`],
-    ['--model', 'check linearizability for this data type, such as register or fifo-queue'],
+    ['--model', 'check linearizability for this data type, such as register, fifo-queue or ./stack.ts'],
     '--consistency-model',
     '--acks',
     '--isolation',
@@ -94,6 +94,9 @@ or EDN, as Jepsen writes them, also packed with gzip; or a folder such as store/
 /** The order of this many operations fits on one screen. */
 const SHORT_HISTORY = 20
 
+/** No name of a built-in model has a dot or a slash. */
+const MODULE_PATH = /[./\\]/
+
 const REPORTERS = [...FORMATS, textReporter<Outcome & { readonly page: () => string }>('html', ({ page }) => page())]
 
 export function defineCheck(command: Command): void {
@@ -106,7 +109,7 @@ export function defineCheck(command: Command): void {
           amongNames(checkerNames()),
         ),
       )
-      .option('--model <NAME>', `linearizable: data type (${Object.keys(MODELS).join(', ')})`)
+      .option('--model <NAME>', `linearizable: data type (${Object.keys(MODELS).join(', ')}), or a module with your own`)
       .option('--initial <VALUE>', 'linearizable: initial value, such as 0, or x=0,y=0 for several keys')
       .option('--explain', 'print an order that explains every result of a valid history')
       .option('--engine <NAME>', 'linearizable: auto, search or monitor; default: auto')
@@ -151,7 +154,7 @@ async function check(command: Command, flags: CheckFlags, output: CliOutput): Pr
   const reporters = openReporters(flags, output, files.map(fileOf), { definitions: REPORTERS })
   const request = requestOf(path, dumps, flags, reporters)
   // Report unknown names before reading the file. Whether its keys are independent (`false`) does not matter for that.
-  for (const { make } of selectCheckers(request)) make(false)
+  for (const { make } of selectCheckers(request)) if (request.modelFile === undefined) make(false)
   checkFlags(command, output, [NO_CONFIG, dumps !== undefined && NOT_FOR_DUMPS, ...unusedFlags(request)])
   const timeMs = flags.time === undefined ? undefined : duration('--time', flags.time)
   const interrupt = onInterrupt(output, reporters.hasData ? '' : 'interrupted: the partial result follows')
@@ -182,6 +185,9 @@ function requestOf(
     throw new TrialError('usage', `--total takes a whole number, not '${total}'`, 'for example --total 100')
   if (flags.initial !== undefined && flags.model === undefined)
     throw new TrialError('usage', '--initial needs a model', 'for example --model register --initial 0')
+  const modelFile = MODULE_PATH.test(flags.model ?? '') ? flags.model : undefined
+  if (flags.initial !== undefined && modelFile !== undefined)
+    throw new TrialError('usage', '--initial is for built-in models', `set \`init\` in '${modelFile}'`)
   const settings = settingsOf({
     ...kafkaOptions(flags),
     checkers: dumps === undefined ? named : ['exactly-once'],
@@ -190,7 +196,8 @@ function requestOf(
     engine: flags.engine === undefined ? undefined : oneOf('engine', flags.engine, ENGINES),
     explain: flags.explain,
     budget: flags.budget === undefined ? undefined : wholeNumber('--budget', flags.budget, ...OPTION_RANGES.budget),
-    independent: flags.independent,
+    // Only its author knows whether a model takes pairs as they are.
+    independent: flags.independent ?? (modelFile === undefined ? undefined : false),
     anyTimes: flags.anyTimes,
     semantics: (dumps && semanticsOfDumps(named)) ?? flags.semantics,
     consistencyModel: flags.consistencyModel,
@@ -207,6 +214,7 @@ function requestOf(
     ...settings,
     path,
     ...(dumps !== undefined && { dumps }),
+    ...(modelFile !== undefined && { modelFile }),
     format: flags.inputFormat as ReadFormat | undefined,
     explainedUpTo: hasData || flags.quiet === true ? 0 : SHORT_HISTORY,
     page: names.includes('html'),

@@ -18,8 +18,10 @@ interface DumpPartition {
 export interface KeptRecord {
   /** The number that `IdTable` has given to its id. */
   readonly id: number
-  /** See `IdField.contentOf`. */
-  readonly content: number | undefined
+  /** See `IdField.contentOf`. It may be absent unless the input repeats the id. */
+  content: number | undefined
+  /** Its place among all records of the file, from 1. */
+  readonly place: number
   readonly of: DumpPartition
   readonly offset: number | undefined
   readonly line: number
@@ -60,11 +62,17 @@ export class IdTable {
   }
 }
 
-/**
- * @param keepsTombstones whether a tombstone with an id is compared like any other record
- * @throws TrialError('input')
- */
-export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolean, report: (n: number) => void): Dump {
+export interface DumpOptions {
+  readonly table: IdTable
+  /** Whether a tombstone with an id is compared like any other record. */
+  readonly keepsTombstones: boolean
+  /** Hashing takes long, and only tells apart records with the same id. */
+  readonly needsContent: (id: number) => boolean
+  readonly report: (records: number) => void
+}
+
+/** @throws TrialError('input') */
+export function readDump(file: DumpFile, { table, keepsTombstones, needsContent, report }: DumpOptions): Dump {
   const { path } = file
   const field = new IdField(file)
   const hash = createHash('sha1')
@@ -93,7 +101,9 @@ export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolea
         guess ??= record.guess
         const of = partitionOf(record, byName, path)
         const offset = wholeNumberOf(record, 'offset', path)
-        of.records.push({ id: table.numberOf(id), content: field.contentOf(record), of, offset, line })
+        const number = table.numberOf(id)
+        const content = needsContent(number) ? field.contentOf(record) : undefined
+        of.records.push({ id: number, content, place: seen, of, offset, line })
       }
     }
   if (other.total !== undefined && other.total !== seen) {
@@ -114,6 +124,22 @@ export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolea
   ].flatMap(what => (what === false ? [] : `'${path}' has ${what}.`))
   const records = seen - leftOut - repeated
   return { ...file, partitions, topics, records, tombstones, guess, digest: hash.digest('hex'), notes }
+}
+
+/** Reads the file again if it has such records, and adds their `content`. @throws TrialError('input') */
+export function addContents(dump: Dump, needsContent: DumpOptions['needsContent']): void {
+  const { path, partitions, digest } = dump
+  const wanted = partitions.flatMap(({ records }) => records.filter(({ id }) => needsContent(id)))
+  if (wanted.length === 0) return
+  wanted.sort((a, b) => b.place - a.place)
+  const field = new IdField(dump)
+  const hash = createHash('sha1')
+  let seen = 0
+  for (const entry of dumpEntries(dumpLines(path, hash), path, { empty: 0, total: undefined }))
+    for (const record of recordsOf(entry, field.reading))
+      if (++seen === wanted.at(-1)?.place) wanted.pop()!.content = field.contentOf(record)
+  if (hash.digest('hex') !== digest)
+    throw new TrialError('input', `the dump '${path}' has changed while it was read`, 'wait until the dump is complete')
 }
 
 function partitionOf(record: DumpRecord, byName: Map<string, DumpPartition>, path: string): DumpPartition {

@@ -13,7 +13,7 @@ import { isInspected } from '../../base/runtime/debugging.ts'
 import { IS_COMPILED, programFile } from '../../base/package-folder.ts'
 import { upToDate } from '../../base/runtime/reload.ts'
 import { shownValue as shown } from '../../base/text/shown-value.ts'
-import { TrialError } from '../../base/trial-error.ts'
+import { TrialError, type TrialErrorCode } from '../../base/trial-error.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import { isFields } from '../../base/kinds.ts'
 import { checkShape, type Refuse, refuserFor } from '../../definition/refusal.ts'
@@ -64,7 +64,11 @@ export async function loadConfig(path: string): Promise<TrialConfig> {
       `config file '${path}' does not exist`,
       'give --config the path of a trial.config.ts',
     )
-  const loaded = await importDefault(path)
+  const loaded = await importUsersFile(path, configIn, {
+    code: 'config',
+    what: 'config file',
+    hint: 'correct that error; the file must load, and `export default defineConfig({ ... })`',
+  })
   if (!isFields(loaded))
     throw new TrialError(
       'config',
@@ -116,8 +120,15 @@ async function importModule(url: string, fsCache: boolean): Promise<unknown> {
 /** Longer than any module needs to load. */
 const LOADS_WITHIN_MS = 60_000
 
-/** @throws TrialError('config') */
-async function importDefault(path: string): Promise<unknown> {
+/**
+ * @param pick chooses among the exports
+ * @param failure describes the error if the file fails to load
+ */
+export async function importUsersFile(
+  path: string,
+  pick: (module: unknown) => unknown,
+  failure: { readonly code: TrialErrorCode; readonly what: string; readonly hint: string },
+): Promise<unknown> {
   const url = pathToFileURL(resolve(path)).href
   const loaded = importModule(url, true)
     .catch((error: unknown) => {
@@ -125,7 +136,7 @@ async function importDefault(path: string): Promise<unknown> {
       return importModule(url, false)
     })
     // If the file exports a promise, `then` also waits for that promise.
-    .then(configIn)
+    .then(pick)
   try {
     return await finished(loaded)
   } catch (error) {
@@ -134,9 +145,9 @@ async function importDefault(path: string): Promise<unknown> {
     const place = thrownAt(error)
     const what = error instanceof Error ? error.message : String(error)
     throw new TrialError(
-      'config',
-      `config file '${path}' failed to load: ${what}${place === undefined ? '' : ` (${place})`}`,
-      own?.hint ?? 'correct that error; the file must load, and `export default defineConfig({ ... })`',
+      failure.code,
+      `${failure.what} '${path}' failed to load: ${what}${place === undefined ? '' : ` (${place})`}`,
+      own?.hint ?? failure.hint,
     )
   }
 }

@@ -42,11 +42,11 @@ describe('a counterexample of the search', () => {
     )
   })
 
-  it('names no read if the verdict has used up the budget', () => {
+  it('names them even if the verdict has used up the budget', () => {
     const steps = [...CONCURRENT_COMMITS, ...fetches(1, 2)]
     expect(check(steps, check(steps).explored.steps + 1)).toMatchObject({
       verdict: 'invalid',
-      counterexamples: [{ impossible: { index: 6 }, against: [] }],
+      counterexamples: [{ impossible: { index: 6 }, against: [{ index: 4 }] }],
     })
   })
 

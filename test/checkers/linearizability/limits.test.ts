@@ -34,7 +34,7 @@ describe('a budget', () => {
     const checked = linearizabilityChecker(model, { budget: 500 }).check(busy, context)
     expect(checked.verdict).toBe('unknown')
     expect(checked.reason).toMatch(
-      /^The limit of steps was reached after \d+ steps: at best \d+ of \d+ completed operations were explained; \d+ configurations, 0 of 1 object decided\.$/,
+      /^The limit of steps was reached after \d+ steps: at best \d+ of \d+ completed operations were explained; \d+ configurations, 0 of 1 object decided\. The search had to order \d+ concurrent operations and \d+ writes of unknown outcome, and had met 6 states\.$/,
     )
   })
 

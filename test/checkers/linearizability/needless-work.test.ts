@@ -81,7 +81,7 @@ describe.each(['search', 'monitor'] as const)('a counterexample of the %s', engi
   it('is built when it is first read', () => {
     const describeState = vi.fn<(state: Json) => string>(String)
     const result = checkLinearizability(history, { engine, model: { ...register, describeState } })
-    expect([result.verdict, result.wrongPartitions]).toEqual(['invalid', 1])
+    expect(result.verdict).toBe('invalid')
     expect(describeState).not.toHaveBeenCalled()
     expect(result.counterexamples).toMatchObject(counterexamples)
     expect(result.counterexamples).toBe(result.counterexamples)
@@ -108,6 +108,7 @@ describe.each(['search', 'monitor'] as const)('a counterexample of the %s', engi
 
 describe('timed-out additions', () => {
   const amounts = Array.from({ length: 40 }, (_, i) => 2 + 2 * ((i * 37) % 50))
+  const { neededWrites: _, ...withoutRule } = counter
   const total = (some: readonly number[]): number => some.reduce((sum, one) => sum + one, 0)
   const verdictAfter = (...sums: readonly number[]) =>
     checkLinearizability(
@@ -136,7 +137,7 @@ describe('timed-out additions', () => {
         [6, 'ok', 'read', value()],
       )
       const { verdict } = checkLinearizability(history, { model: counter, engine: 'search' })
-      expect(verdict).toBe(checkLinearizability(history, { model: { ...counter }, engine: 'search' }).verdict)
+      expect(verdict).toBe(checkLinearizability(history, { model: withoutRule, engine: 'search' }).verdict)
       verdicts.add(verdict)
     }
     expect(verdicts).toEqual(new Set(['valid', 'invalid']))

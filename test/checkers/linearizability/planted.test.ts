@@ -12,7 +12,7 @@ import {
   uniqueRegister,
 } from '../../../bench/checkers/simulated-clients.ts'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'
-import type { Engine } from '../../../checkers/linearizability/decide-partition.ts'
+import type { Engine } from '../../../checkers/linearizability/key-check.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { faultOf, intervalsOf } from './brute-force.ts'

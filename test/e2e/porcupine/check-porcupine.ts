@@ -66,7 +66,7 @@ function checkFile(name: string, independent: boolean): CheckedHistory {
 function compare(all: readonly CheckedHistory[], independent: boolean, leastShare: number): string {
   if (all.length === 0) throw new Error('there is no history')
   const histories = all.map(({ history }) => history)
-  const theirs = askPorcupine(histories, independent, LIMIT_SECONDS).map(({ verdict }) => verdict)
+  const theirs = askPorcupine('cas', histories, independent, LIMIT_SECONDS).map(({ verdict }) => verdict)
   if (theirs.includes('unknown')) throw new Error(`Porcupine reached its limit for ${all[theirs.length - 1]!.name}`)
   const differences = all.flatMap(({ name, ours }, index) =>
     ours === theirs[index] && ours !== 'unknown' ? [] : `\n  ${name}: ${ours}, and for Porcupine ${theirs[index]}`,

@@ -1,0 +1,68 @@
+/** Loads the model of `trial check --model FILE`, and tells the mistakes of that model from ours. */
+import { statSync } from 'node:fs'
+import * as z from 'zod/mini'
+import type { Model } from '../../../checkers/linearizability/model.ts'
+import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import { isFields } from '../../base/kinds.ts'
+import { findMismatch } from '../../base/schema.ts'
+import { shownValue } from '../../base/text/shown-value.ts'
+import { listed } from '../../base/text/words.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { importUsersFile } from '../../trial/input/load-config.ts'
+
+const HINT = 'write `export default { name, functions, init, step }`; docs/reference/api.md describes Model'
+const OPTIONAL_METHODS = [
+  'branches',
+  'onClientEnd',
+  'onFaults',
+  'hash',
+  'equal',
+  'changes',
+  'leaves',
+  'element',
+  'partition',
+  'describe',
+  'describeState',
+] as const satisfies readonly (keyof Model)[]
+
+const method = z.custom(value => typeof value === 'function', 'a function')
+const modelSchema = z.object({
+  name: z.string(),
+  functions: z.array(z.string()),
+  init: z.custom(value => value !== undefined, 'the initial state'),
+  step: method,
+  ...Object.fromEntries(OPTIONAL_METHODS.map(name => [name, z.optional(method)])),
+})
+
+/** The default export, or else the only export with a `step`. @throws TrialError */
+export async function loadModel(path: string): Promise<Model> {
+  const refuse = (problem: string, hint = HINT): never => {
+    throw new TrialError('usage', `model file '${path}' ${problem}`, hint)
+  }
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
+    refuse('does not exist', 'give --model the path of a module, or the name of a built-in model')
+  const module = await importUsersFile(path, loaded => loaded, {
+    code: 'usage',
+    what: 'model file',
+    hint: 'correct that error; the file must load, and export a model',
+  })
+  const exported = Object.entries({ ...(module as object) }).filter(([, one]) => isFields(one) && 'step' in one)
+  const chosen = exported.find(([name]) => name === 'default') ?? exported[0]
+  if (chosen === undefined) return refuse('exports no object with a `step`')
+  if (chosen[0] !== 'default' && exported.length > 1)
+    refuse(`exports the models ${listed(exported.map(([name]) => name))}`, 'make one of them the default export')
+  const wrong = findMismatch(modelSchema, chosen[1])
+  if (wrong !== undefined) refuse(`has ${shownValue(wrong.value)} as \`${wrong.path}\`, which must be ${wrong.expected}`)
+  return chosen[1] as Model
+}
+
+/** An error that the code of the model has thrown, as a mistake of its author. Any other error is unchanged. */
+export function asMistakeOfModel(error: unknown, path: string): unknown {
+  const place = error instanceof TrialError ? undefined : thrownAt(error)
+  if (place === undefined && error instanceof Error) return error
+  return new TrialError(
+    'usage',
+    `the model in '${path}' threw: ${error instanceof Error ? `${error.message} (${place})` : shownValue(error)}`,
+    '`step` must return [false, state] for a wrong result, and gets undefined as the result of an unknown outcome',
+  )
+}
