@@ -109,7 +109,7 @@ function ofSearch(partition: KeyHistory, whole: Decision, allow: Allow): Counter
   return {
     ...common(partition, impossible, true, why, against),
     prefix: indicesOf(table, order),
-    states: longest.leader.furthestStates.map(state => describeState(table.model, transitions.states.values[state])),
+    states: longest.leader.lastStates().map(state => describeState(table.model, transitions.states.values[state])),
     ...(hint && { hint }),
   }
 }

@@ -2,7 +2,7 @@
 import { describeCall } from './model.ts'
 import { NEVER } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
-import { inconsistent, replay } from './replay.ts'
+import { inconsistent, replay, replayMonitorsOrder } from './replay.ts'
 import type { HardKey } from './result.ts'
 import { Decision } from './search/decision.ts'
 import { operationsBefore, problemOf } from './search/problem.ts'
@@ -44,7 +44,7 @@ export class KeyCheck {
     const { monitored, partition } = this
     if (monitored?.order === undefined) return this.found?.slice()
     const order = monitored.order()
-    replay(partition, order, partition.returned.length)
+    replayMonitorsOrder(partition, order)
     return order
   }
 

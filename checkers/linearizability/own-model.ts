@@ -12,7 +12,7 @@ const SHIPPED: readonly ShippedModel[] = Object.values(MODELS)
 const SPECIFICATION = ['init', 'step', 'branches', 'hash', 'equal', 'changes'] as const
 const HINTS = ['leaves', 'element'] as const
 /** Users cannot write these, so they are always inherited, if only from another copy of this package. */
-const INTERNAL = ['monitor', 'stateAfter', 'neededWrites'] as const
+const INTERNAL = ['monitor', 'stateAfter', 'neededWrites', 'runInPlace'] as const
 
 export const isShippedHint = (model: Model, name: HintName): boolean =>
   model[name] !== undefined && SHIPPED.some(one => one[name] === model[name])

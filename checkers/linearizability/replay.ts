@@ -3,8 +3,9 @@
  * state. So neither a fault of the search nor a `hash` that confuses two states can make a history valid.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
-import { describeCall, type Model } from './model.ts'
+import { type Call, describeCall, type Model, type Output } from './model.ts'
 import type { KeyHistory } from './partition.ts'
+import type { ShippedModel } from './shipped-model.ts'
 
 /**
  * @param explained so many of the operations that return first must be in the order
@@ -13,15 +14,41 @@ import type { KeyHistory } from './partition.ts'
  * @throws TrialError('usage') if the model refuses a step
  */
 export function replay(
-  { table, first, end, returned }: KeyHistory,
+  partition: KeyHistory,
   order: Int32Array,
   explained: number,
   choose: (states: readonly unknown[], index: number) => number = () => 0,
 ): unknown {
+  const { model } = partition.table
+  let state: unknown = model.init
+  checkOrder(partition, order, explained, (call, output, index) => {
+    if (model.branches === undefined) {
+      const result = model.step(state, call, output)
+      state = result[1]
+      return result[0]
+    }
+    const states = model.branches(state, call, output)
+    state = states[states.length > 1 ? choose(states, index) : 0]
+    return states.length > 0
+  })
+  return state
+}
+
+export function replayMonitorsOrder(partition: KeyHistory, order: Int32Array): void {
+  const { runInPlace } = partition.table.model as ShippedModel
+  if (runInPlace === undefined) replay(partition, order, partition.returned.length)
+  else checkOrder(partition, order, partition.returned.length, runInPlace())
+}
+
+function checkOrder(
+  { table, first, end, returned }: KeyHistory,
+  order: Int32Array,
+  explained: number,
+  step: (call: Call, output: Output, index: number) => boolean,
+): void {
   const { model, calls, returns } = table
   const isPlaced = new Uint8Array(end - first)
   let lastCall = -1
-  let state: unknown = model.init
   for (let i = 0; i < order.length; i++) {
     const row = order[i]!
     if (isPlaced[row - first] !== 0 || returns[row]! < lastCall)
@@ -30,23 +57,12 @@ export function replay(
     lastCall = Math.max(lastCall, calls[row]!)
     const call = table.callOf(row)
     const output = table.outputOf(row)
-    let isLegal: boolean
-    if (model.branches === undefined) {
-      const result = model.step(state, call, output)
-      isLegal = result[0]
-      state = result[1]
-    } else {
-      const states = model.branches(state, call, output)
-      isLegal = states.length > 0
-      state = states[states.length > 1 ? choose(states, i) : 0]
-    }
-    if (!isLegal)
+    if (!step(call, output, i))
       throw inconsistent(model, `"${describeCall(model, call, output)}" was legal in the search, but is not`)
   }
   for (let i = 0; i < explained; i++)
     if (isPlaced[returned[i]! - first] === 0)
       throw new Error(`the order lacks operation ${table.indexOf(returned[i]!)}`)
-  return state
 }
 
 /** @param hint the user's hint that may be the cause */

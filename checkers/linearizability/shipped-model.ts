@@ -15,19 +15,29 @@ export interface ShippedModel<State = any> extends Model<State> {
   readonly encoding?: () => Encoding
   /** What is wrong with a call that no history of this model can contain, or undefined. */
   readonly refuses?: (call: Call) => string | undefined
+  /** `kinds` are the different calls among the writes of unknown outcome. */
+  readonly neededWrites?: (kinds: readonly Call[]) => NeededWrites<State>
   /**
-   * For each available write of unknown outcome, whether the search must try it next. False only if any order that
-   * continues with it can be rearranged to continue otherwise. `results` are those of the open reads.
+   * Begins a run of the specification that changes its state in place, and returns whether each next step is legal. It
+   * replays the long orders of a monitor, for which `step` would take quadratic time.
    */
-  readonly neededWrites?: (
-    state: State,
-    results: readonly Output[],
-    available: readonly { readonly call: Call; readonly times: number }[],
-  ) => readonly boolean[]
+  readonly runInPlace?: () => (call: Call, output: Output) => boolean
   readonly monitor?: ModelMonitor
   /** The state after these rows, precise enough for a description, without a step for every row. */
   readonly stateAfter?: (table: OperationTable, order: Int32Array) => State
 }
+
+/**
+ * Returns the kinds of which the search must try a write next. It omits a kind only if any order that continues with it
+ * can be rearranged to continue otherwise.
+ * @param open the completed operations that can be placed next
+ * @param available the number of writes of a kind that can be placed now
+ */
+export type NeededWrites<State = unknown> = (
+  state: State,
+  open: readonly { readonly call: Call; readonly output: Output }[],
+  available: (kind: number) => number,
+) => readonly number[]
 
 /**
  * Decides the history of a partition up to event `until` in near-linear time; operations that return later may have

@@ -3,8 +3,9 @@
  * completes with `fail` did not happen, so it proves nothing about the value.
  */
 import { PlainEncoding } from '../encoding.ts'
-import { sameValue } from '../model.ts'
+import { type Call, type Output, sameValue } from '../model.ts'
 import type { ShippedModel } from '../shipped-model.ts'
+import { neededWritesOf } from './needed-writes.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { STORED_VALUE, STORES_ARGUMENT, SUCCESS } from '../../result-types.ts'
 
@@ -27,8 +28,17 @@ export const casRegister: ShippedModel<Json> = {
     return pair !== undefined && sameValue(pair[0], state) ? [true, pair[1]] : [false, state]
   },
   changes: ({ f }) => f !== 'read',
-  leaves: ({ f, value }, output) => (f === 'read' ? output : f === 'write' ? value : pairOf(value)?.[1]),
+  leaves,
+  neededWrites: neededWritesOf(needs, leaves),
   encoding: () => new PlainEncoding(FUNCTIONS, ['read']),
+}
+
+function needs({ f, value }: Call, output: Output): Json | undefined {
+  return f === 'read' ? output : f === 'write' ? undefined : pairOf(value)?.[0]
+}
+
+function leaves({ f, value }: Call, output: Output): Json | undefined {
+  return f === 'read' ? output : f === 'write' ? value : pairOf(value)?.[1]
 }
 
 function pairOf(value: Json): readonly [Json, Json] | undefined {

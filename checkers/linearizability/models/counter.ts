@@ -25,12 +25,15 @@ export const counter: ShippedModel<Amount> = {
   },
   changes: ({ f }) => f !== 'read',
   leaves: ({ f }, output) => (f === 'read' && output !== undefined ? amountOf(output) : undefined),
-  neededWrites: (sum, results, available) =>
-    neededAdditions(
-      Number(sum),
-      results.flatMap(result => amountOf(result ?? null) ?? []).map(Number),
-      available.map(({ call, times }) => ({ amount: Number(deltaOf(call.f, call.value)), times })),
-    ),
+  neededWrites(kinds) {
+    const amounts = kinds.map(({ f, value }) => Number(deltaOf(f, value)))
+    return (sum, open, available) =>
+      neededAdditions(
+        Number(sum),
+        open.flatMap(({ call, output }) => (call.f === 'read' ? (amountOf(output!) ?? []) : [])).map(Number),
+        amounts.map((amount, kind) => ({ amount, kind, times: available(kind) })).filter(({ times }) => times > 0),
+      ).map(({ kind }) => kind)
+  },
   hash: state => (typeof state === 'number' ? state : String(state)),
   describeState: String,
   refuses: ({ f, value }) => (f === 'read' || deltaOf(f, value) !== undefined ? undefined : 'needs a whole number'),

@@ -62,6 +62,17 @@ export const log: ShippedModel<LogState> = {
   describeState: ({ length, text }) => (length === 0 ? 'the empty log' : `a log of ${length}, ending with ${text}`),
   encoding: () => new LogEncoding(),
   monitor: logMonitor,
+  runInPlace() {
+    const states = [log.init]
+    return (call, output) => {
+      // A fetch of records is right in the last state if it is right in the state that ends with them.
+      const [offset, values] = call.f === 'fetch' && Array.isArray(output) ? output : []
+      const withRecords = Array.isArray(values) && values.length > 0 ? states[offset + values.length] : undefined
+      const [isLegal, next] = log.step(withRecords ?? states.at(-1)!, call, output)
+      if (call.f === 'append') states.push(next)
+      return isLegal
+    }
+  },
   stateAfter(table, order) {
     // 0 is `append`, the first of FUNCTIONS. A description needs only the length and the last record.
     const last = order.findLast(row => table.f[row] === 0)

@@ -8,14 +8,15 @@
 /** Each addition shifts one bit for each possible sum. If that is more work than this, only the bounds are used. */
 const MAX_SHIFTED_BITS = 1 << 19
 
-export interface Addition {
+interface Addition {
+  readonly kind: number
   readonly amount: number
   readonly times: number
 }
 
-/** For each addition, whether it is needed. All are if a number is too large to compute with it exactly. */
-export function neededAdditions(sum: number, readSums: readonly number[], additions: readonly Addition[]): boolean[] {
-  if (readSums.length === 0) return additions.map(() => false)
+/** All are needed if a number is too large to compute with it exactly. */
+export function neededAdditions(sum: number, readSums: readonly number[], additions: readonly Addition[]): readonly Addition[] {
+  if (readSums.length === 0) return []
   let lowest = 0
   let highest = 0
   let count = 0
@@ -25,12 +26,12 @@ export function neededAdditions(sum: number, readSums: readonly number[], additi
     count += times
   }
   if (![sum, lowest, highest, ...readSums].every(number => Number.isSafeInteger(4 * number)))
-    return additions.map(() => true)
+    return additions
   const sums = (highest - lowest) * count > MAX_SHIFTED_BITS ? undefined : possibleSums(additions)
   const isPossible = (total: number): boolean =>
     total >= lowest && total <= highest && (sums === undefined || ((sums >> BigInt(total - lowest)) & 1n) === 1n)
   const differences = readSums.map(read => read - sum).filter(isPossible)
-  return additions.map(({ amount }) => differences.some(difference => isPossible(difference - amount)))
+  return additions.filter(({ amount }) => differences.some(difference => isPossible(difference - amount)))
 }
 
 /** Bit n is set if some of the additions sum up to n more than the lowest sum. */

@@ -1,8 +1,9 @@
 /** The model of a register: `read` returns the last written value, or null before any write. */
 import { PlainEncoding } from '../encoding.ts'
-import { sameValue } from '../model.ts'
+import { type Call, type Output, sameValue } from '../model.ts'
 import { registerMonitor } from '../monitors/register-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
+import { neededWritesOf } from './needed-writes.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { STORED_VALUE, STORES_ARGUMENT } from '../../result-types.ts'
 
@@ -11,6 +12,7 @@ export const register: ShippedModel<Json> = registerNamed('register', 'one value
 /** A register with other names for its operations. */
 export function registerNamed(name: string, describes: string, read: string, write: string): ShippedModel<Json> {
   const functions = [read, write]
+  const leaves = ({ f, value }: Call, output: Output): Output => (f === write ? value : output)
   return {
     name,
     describes,
@@ -20,7 +22,8 @@ export function registerNamed(name: string, describes: string, read: string, wri
     step: (state, { f, value }, output) =>
       f === write ? [true, value] : [output === undefined || sameValue(output, state), state],
     changes: ({ f }) => f === write,
-    leaves: ({ f, value }, output) => (f === write ? value : output),
+    leaves,
+    neededWrites: neededWritesOf(({ f }, output) => (f === write ? undefined : output), leaves),
     encoding: () => new PlainEncoding(functions, [read]),
     monitor: registerMonitor,
     stateAfter(table, order) {

@@ -39,6 +39,15 @@ export const set: ShippedModel<readonly string[]> = {
     `{${state.slice(0, 20).join(' ')}${state.length > 20 ? ` ... ${state.length} elements` : ''}}`,
   encoding: () => new SetEncoding(FUNCTIONS),
   monitor: setMonitor,
+  runInPlace() {
+    const inside = new Set<string>()
+    return ({ f, value }, output) => {
+      if (f === 'read') return output === undefined || isSet(output, [...inside].sort())
+      if (f === 'contains') return output === undefined || output === inside.has(canonicalText(value))
+      inside[f === 'add' ? 'add' : 'delete'](canonicalText(value))
+      return true
+    }
+  },
 }
 
 function isSet(output: Json, state: readonly string[]): boolean {

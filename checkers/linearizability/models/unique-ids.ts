@@ -23,4 +23,8 @@ export const uniqueIds: ShippedModel<ReadonlySet<string>> = {
   describeState: state => `${state.size} ids generated`,
   encoding: () => new PlainEncoding(FUNCTIONS, FUNCTIONS),
   monitor: uniqueIdsMonitor,
+  runInPlace() {
+    const ids = new Set<string>()
+    return (_call, output) => output === undefined || ids.size < ids.add(canonicalText(output)).size
+  },
 }

@@ -7,11 +7,10 @@
  * - Those that delay a legal read. A read changes no state, so it can be moved forward to here.
  * - Those that place equal open writes against the order of their returns. The two can change places.
  * - Those that continue a dominated configuration (configurations.ts).
- * - Those with an optional write that a built-in model rules out (`ShippedModel.neededWrites`).
+ * - Those with an optional write that a built-in model rules out (optional-writes.ts).
  *
  * So if no configuration is left, no order explains the furthest position. With a guess, that does not follow.
  */
-import type { ShippedModel } from '../shipped-model.ts'
 import {
   Configurations,
   COST,
@@ -26,6 +25,7 @@ import {
   WRITE,
 } from './configurations.ts'
 import { Frontier } from './frontier.ts'
+import { OptionalWrites } from './optional-writes.ts'
 import type { Problem } from './problem.ts'
 import { ILLEGAL } from './transitions.ts'
 
@@ -39,6 +39,8 @@ const TRY_OPTIONAL = 2
 const COST_OF_EARLY_WRITE = 8
 const COST_OF_EARLY_READ = -12
 const COST_OF_OPTIONAL = 24
+/** Instead, relative to its parent: the model has chosen an optional write as one of several that a result needs. */
+const COST_IN_CHAIN = -40
 /** A new state is more promising than another way to a known one. */
 const COST_OF_RIVAL = 240
 
@@ -69,7 +71,7 @@ export class BestFirstSearch {
   /** The work since the search has reached the furthest position. */
   stuckFor = 0
   private readonly guess: Guess | undefined
-  private readonly neededWrites: ShippedModel['neededWrites']
+  private readonly optional: OptionalWrites
   private readonly configurations: Configurations
   private readonly frontier: Frontier
   /** The first configuration at the furthest position. */
@@ -78,7 +80,7 @@ export class BestFirstSearch {
   constructor(problem: Problem, guess?: Guess) {
     this.problem = problem
     this.guess = guess
-    this.neededWrites = (problem.transitions.model as ShippedModel).neededWrites
+    this.optional = new OptionalWrites(problem)
     this.configurations = new Configurations(problem)
     this.frontier = new Frontier(this.configurations, problem.count)
     this.extend(NONE, -1, 0)
@@ -138,6 +140,16 @@ export class BestFirstSearch {
     return { rows: rows.subarray(0, length), states }
   }
 
+  /** Some states at the furthest position, for a counterexample: also those that a skipped optional write leads to. */
+  lastStates(): number[] {
+    const { data } = this.configurations
+    const states = new Set(this.furthestStates)
+    for (const state of this.optional.reachable(data[this.best + STATE]!, this.furthest, data, this.best + PLACED))
+      if (states.size < STATES_KEPT) states.add(state)
+      else break
+    return [...states]
+  }
+
   private expand(one: number): void {
     const stage = this.configurations.data[one + STAGE]
     if (stage === FINISHED) return
@@ -178,36 +190,9 @@ export class BestFirstSearch {
   }
 
   private tryOptional(one: number): void {
-    const { problem } = this
-    const p = this.configurations.data[one + POSITION]!
-    const unused: number[] = []
-    for (let kind = 0; kind + 1 < problem.kinds.length; kind++) {
-      const x = problem.unusedOf(kind, p, this.configurations.data, one + PLACED)
-      if (x >= 0) unused.push(x)
-    }
-    problem.transitions.work.spent += problem.kinds.length
-    for (const x of this.neededOf(one, unused)) this.tryWrite(one, x)
-  }
-
-  /** Of the first unused operation of each kind, those that the model does not rule out. */
-  private neededOf(one: number, unused: readonly number[]): readonly number[] {
-    const { transitions, classes, from, open, lists, isWrite } = this.problem
-    const { neededWrites } = this
     const { data } = this.configurations
-    const p = data[one + POSITION]!
-    // A counterexample lists the states at the furthest position, also those that lead no further.
-    if (neededWrites === undefined || (p === this.furthest && this.furthestStates.length < STATES_KEPT)) return unused
-    const results = Array.from(open.subarray(lists[p], lists[p + 1]))
-      .filter(x => isWrite[x] === 0 && !this.isPlaced(one, x))
-      .map(x => transitions.outputs[classes[x]!])
-    const available = unused.map(x => {
-      let times = 1
-      while (classes[x + times] === classes[x] && from[x + times]! <= p) times++
-      transitions.work.spent += 8 * times
-      return { call: transitions.calls[classes[x]!]!, times }
-    })
-    const isNeeded = neededWrites(transitions.states.values[data[one + STATE]!], results, available)
-    return unused.filter((_, i) => isNeeded[i])
+    for (const x of this.optional.toTry(data[one + STATE]!, data[one + POSITION]!, data, one + PLACED))
+      this.tryWrite(one, x)
   }
 
   /** The unplaced operation that the guess wants first on the way to x. Without a guess, x itself. */
@@ -254,7 +239,9 @@ export class BestFirstSearch {
     problem.transitions.work.spent += 4 + (problem.words >> 1)
     const rivals = configurations.keep(child)
     if (rivals === DOMINATED) return
-    this.frontier.add(child, this.costOf(data, child + PLACED, p) + (rivals > 0 ? COST_OF_RIVAL : 0))
+    const isInChain = write >= problem.count && this.optional.areChosen && p === data[parent + POSITION]
+    const cost = isInChain ? data[parent + COST]! + COST_IN_CHAIN : this.costOf(data, child + PLACED, p)
+    this.frontier.add(child, cost + (rivals > 0 ? COST_OF_RIVAL : 0))
     if (p > this.furthest) {
       this.furthest = p
       this.best = child
@@ -294,8 +281,6 @@ export class BestFirstSearch {
       if (problem.has(data, set, x))
         cost += isWrite[x] === 1 ? COST_OF_EARLY_WRITE + 32 - Math.clz32(x - p) : COST_OF_EARLY_READ
     }
-    // If the model has chosen the optional writes, each brings a read closer, so the search goes on depth first.
-    if (this.neededWrites !== undefined) return cost
     for (let word = readsEnd; word < words; word++)
       for (let left = data[set + word]!; left !== 0; left &= left - 1) cost += COST_OF_OPTIONAL
     return cost

@@ -61,12 +61,30 @@ export class Hints {
   }
 
   /**
-   * Checks a user's `element` before a refutation relies on it. Each computed step ends a legal sequence of operations,
-   * which begins with the steps that first led to its state. That sequence must stay legal with only these elements.
+   * Checks a user's `element` before a refutation relies on it for these elements. The search may never have found a
+   * legal step for them, so the elements of the first and the last step of each function are checked, too.
    * @returns false if a limit was reached first
    * @throws TrialError('usage')
    */
-  checkSlice(kept: readonly Identity[]): boolean {
+  checkElements(kept: readonly Identity[]): boolean {
+    const { steps = [], transitions, elements } = this
+    const [first, last] = [new Map<string, Identity>(), new Map<string, Identity>()]
+    for (let at = 0; at < steps.length; at += 3) {
+      const element = elements[steps[at + 1]!]
+      if (element === undefined) continue
+      const { f } = transitions.calls[steps[at + 1]!]!
+      if (!first.has(f)) first.set(f, element)
+      last.set(f, element)
+    }
+    const samples = new Set([...first.values(), ...last.values()])
+    return [kept, ...Array.from(samples, one => [one])].every(slice => this.checkSlice(slice))
+  }
+
+  /**
+   * Each computed step ends a legal sequence of operations, which begins with the steps that first led to its state.
+   * That sequence must stay legal with only these elements.
+   */
+  private checkSlice(kept: readonly Identity[]): boolean {
     const { steps = [], transitions, elements } = this
     /** By state: the states that its sequence can lead to with only these elements, and the last step of it. */
     const sliced: (readonly number[])[] = [[0]]
@@ -74,6 +92,7 @@ export class Hints {
     const end = steps.length
     for (let at = 0; at < end; at += 3) {
       if (!transitions.work.allows(Infinity)) return false
+      transitions.work.spent++
       const [state, cls, next] = [steps[at]!, steps[at + 1]!, steps[at + 2]!]
       const before = sliced[state]!
       const stepped = (): number[] => before.flatMap(one => transitions.statesIn(transitions.next(one, cls)))

@@ -42,7 +42,7 @@ export class Slices {
         if (!work.allows(until)) return undefined
         const kept = i === j ? [near[i]!] : [near[i]!, near[j]!]
         const position = this.firstUnexplained(kept, share / 4)
-        if (position !== undefined) return hints.checkSlice(kept) ? { position, hint: 'element' } : undefined
+        if (position !== undefined) return hints.checkElements(kept) ? { position, hint: 'element' } : undefined
       }
     return undefined
   }

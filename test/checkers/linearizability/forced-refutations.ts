@@ -17,7 +17,7 @@ export interface Refuted {
   readonly index: number
 }
 
-const SHARE = 30_000
+const SHARE = 100_000
 
 /** @param positions the most positions of a key at which the refutations run */
 export function forcedRefutations(history: History, options: LinearizabilityOptions, positions: number): Refuted[] {

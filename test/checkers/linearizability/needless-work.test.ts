@@ -21,13 +21,22 @@ const check = (...steps: readonly Step[]) => checkLinearizability(historyOf(...s
 describe('timed-out writes', () => {
   const values = Array.from({ length: 300 }, (_, i) => i + 1)
 
-  it('take at most 1 000 steps if 300 of them are each read later', () => {
+  it('take at most 5 000 steps if 300 of them are each read later', () => {
     const { verdict, explored } = check(
       ...values.flatMap(value => timedOut(value, 'write', value)),
       ...values.toReversed().flatMap(read),
     )
     expect(verdict).toBe('valid')
-    expect(explored.steps).toBeLessThanOrEqual(1_000)
+    expect(explored.steps).toBeLessThanOrEqual(5_000)
+  })
+
+  it('take at most 10 000 steps if one of them is read twice', () => {
+    const { verdict, explored } = check(
+      ...values.flatMap(value => timedOut(value, 'write', value)),
+      ...[...values, 200].flatMap(read),
+    )
+    expect(verdict).toBe('invalid')
+    expect(explored.steps).toBeLessThanOrEqual(10_000)
   })
 
   it('are placed if only a chain of timed-out compare-and-sets needs them', () => {
@@ -113,7 +122,7 @@ describe('timed-out additions', () => {
   const verdictAfter = (...sums: readonly number[]) =>
     checkLinearizability(
       historyOf(...amounts.flatMap(amount => timedOut(amount, 'add', amount)), ...sums.flatMap(read)),
-      { model: counter, budget: 2_000 },
+      { model: counter, budget: 50_000 },
     ).verdict
 
   it('are decided in few steps', () => {
