@@ -140,7 +140,11 @@ const command = new Command('bench:checkers')
   .option('--measure <CASE>', 'check the file as this case, or as a history of this kind')
   .option('--explain', 'with --measure and a kind: also build the witness or the counterexamples')
   .option('--checks <N>', 'with --measure: checks in this process, each with a line of output', Number, 1)
-  .option('--limit <SECONDS>', 'with --measure, or beside Porcupine: processor time for a check of linearizability', Number)
+  .option(
+    '--limit <SECONDS>',
+    'with --measure, or beside Porcupine: processor time for a check of linearizability',
+    Number,
+  )
   .parse()
 const flags = command.opts<Flags>()
 const positionals = command.args
@@ -156,7 +160,8 @@ else if (flags.measure !== undefined) {
     console.log(JSON.stringify(measured))
     if (measured.verdict === 'unknown') break
   }
-} else if (flags.porcupine === true) printSideBySide(Number(flags.repeats), { limitSeconds: flags.limit ?? 10, hints: flags.hints })
+} else if (flags.porcupine === true)
+  printSideBySide(Number(flags.repeats), { limitSeconds: flags.limit ?? 10, hints: flags.hints })
 else if (flags.hard === true || flags.folder !== undefined) {
   const histories = flags.folder === undefined ? hardHistories() : historiesIn(flags.folder)
   if (!printVerdicts(histories, { limitSeconds: flags.limit ?? 1.5, hints: flags.hints })) process.exitCode = 1

@@ -36,12 +36,17 @@ export function askPorcupine(
   limitSeconds: number,
 ): readonly TimedVerdict[] {
   const lines = histories.map(history =>
-    history.filter(({ process }) => process !== 'nemesis').map(({ process, type, f, value: given }) => {
-      const [key, value] = independent && Array.isArray(given) ? (given as Json[]) : [null, given]
-      return { process, type, f, key: JSON.stringify(key), value }
-    }),
+    history
+      .filter(({ process }) => process !== 'nemesis')
+      .map(({ process, type, f, value: given }) => {
+        const [key, value] = independent && Array.isArray(given) ? (given as Json[]) : [null, given]
+        return { process, type, f, key: JSON.stringify(key), value }
+      }),
   )
-  return runGo(['run', '.', '-kind', kind, '-limit', `${limitSeconds}s`], lines.map(line => JSON.stringify(line)).join('\n'))
+  return runGo(
+    ['run', '.', '-kind', kind, '-limit', `${limitSeconds}s`],
+    lines.map(line => JSON.stringify(line)).join('\n'),
+  )
     .trim()
     .split('\n')
     .map(line => JSON.parse(line) as TimedVerdict)

@@ -137,6 +137,7 @@ export function printVerdicts(histories: readonly NamedHistory[], comparison: Co
     [`of ${rows.length}, no verdict after ${comparison.limitSeconds} s`, `${undecided(0)}`, '', `${undecided(1)}`, ''],
   ])
   const contradicted = rows.filter(({ isContradicted }) => isContradicted)
-  for (const { name } of contradicted) console.error(`error: the verdicts for ${name} contradict each other or its name`)
+  for (const { name } of contradicted)
+    console.error(`error: the verdicts for ${name} contradict each other or its name`)
   return contradicted.length === 0
 }

@@ -133,7 +133,10 @@ export function checkedOrder(partition: KeyHistory, decision: Decision): Int32Ar
   const { model, states, calls, outputs } = problem.transitions
   const order = decision.leader.order()
   const state = replay(partition, order.rows, explained, (branches, i) =>
-    Math.max(0, branches.findIndex(one => states.numberOf(one) === order.states[i])),
+    Math.max(
+      0,
+      branches.findIndex(one => states.numberOf(one) === order.states[i]),
+    ),
   )
   if (refutation === undefined || refutation.position > explained) return order.rows
   const call = calls[problem.classes[refutation.position]!]!

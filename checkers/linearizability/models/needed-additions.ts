@@ -15,7 +15,11 @@ interface Addition {
 }
 
 /** All are needed if a number is too large to compute with it exactly. */
-export function neededAdditions(sum: number, readSums: readonly number[], additions: readonly Addition[]): readonly Addition[] {
+export function neededAdditions(
+  sum: number,
+  readSums: readonly number[],
+  additions: readonly Addition[],
+): readonly Addition[] {
   if (readSums.length === 0) return []
   let lowest = 0
   let highest = 0
@@ -25,8 +29,7 @@ export function neededAdditions(sum: number, readSums: readonly number[], additi
     else highest += amount * times
     count += times
   }
-  if (![sum, lowest, highest, ...readSums].every(number => Number.isSafeInteger(4 * number)))
-    return additions
+  if (![sum, lowest, highest, ...readSums].every(number => Number.isSafeInteger(4 * number))) return additions
   const sums = (highest - lowest) * count > MAX_SHIFTED_BITS ? undefined : possibleSums(additions)
   const isPossible = (total: number): boolean =>
     total >= lowest && total <= highest && (sums === undefined || ((sums >> BigInt(total - lowest)) & 1n) === 1n)

@@ -96,7 +96,8 @@ export class Transitions {
     work.spent += WORK_OF_MODEL
     if (model.branches === undefined) {
       const result = model.step(before, this.calls[cls]!, this.outputs[cls])
-      if (!Array.isArray(result) || (result[0] && result.length < 2)) throw this.mistake(cls, 'does not return [ok, next]')
+      if (!Array.isArray(result) || (result[0] && result.length < 2))
+        throw this.mistake(cls, 'does not return [ok, next]')
       return result[0] ? this.arrive(state, cls, result[1]) : ILLEGAL
     }
     const branches = model.branches(before, this.calls[cls]!, this.outputs[cls])

@@ -6,7 +6,8 @@ import type { CheckOutcome, CheckRequest } from './check-request.ts'
 const { request, flag } = workerData as { readonly request: CheckRequest; readonly flag: Int32Array }
 
 const mustStop = (): boolean => Atomics.load(flag, 0) !== 0
-const check = (what: CheckRequest): CheckOutcome => checkFile(what, mustStop, progress => parentPort!.postMessage(progress))
+const check = (what: CheckRequest): CheckOutcome =>
+  checkFile(what, mustStop, progress => parentPort!.postMessage(progress))
 
 async function checkWithModel(file: string): Promise<CheckOutcome> {
   // Loaded here, because most checks need no user's code.

@@ -52,7 +52,8 @@ export async function loadModel(path: string): Promise<Model> {
   if (chosen[0] !== 'default' && exported.length > 1)
     refuse(`exports the models ${listed(exported.map(([name]) => name))}`, 'make one of them the default export')
   const wrong = findMismatch(modelSchema, chosen[1])
-  if (wrong !== undefined) refuse(`has ${shownValue(wrong.value)} as \`${wrong.path}\`, which must be ${wrong.expected}`)
+  if (wrong !== undefined)
+    refuse(`has ${shownValue(wrong.value)} as \`${wrong.path}\`, which must be ${wrong.expected}`)
   return chosen[1] as Model
 }
 

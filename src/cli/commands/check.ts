@@ -109,7 +109,10 @@ export function defineCheck(command: Command): void {
           amongNames(checkerNames()),
         ),
       )
-      .option('--model <NAME>', `linearizable: data type (${Object.keys(MODELS).join(', ')}), or a module with your own`)
+      .option(
+        '--model <NAME>',
+        `linearizable: data type (${Object.keys(MODELS).join(', ')}), or a module with your own`,
+      )
       .option('--initial <VALUE>', 'linearizable: initial value, such as 0, or x=0,y=0 for several keys')
       .option('--explain', 'print an order that explains every result of a valid history')
       .option('--engine <NAME>', 'linearizable: auto, search or monitor; default: auto')

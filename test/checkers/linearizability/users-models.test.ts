@@ -41,7 +41,9 @@ describe('a hint', () => {
 
   it('`changes` gets the argument of a call that timed out', () => {
     const model: Model = { ...stack, changes: ({ f, value }) => f === 'pop' || value !== null }
-    expect(verdictOf(model, [1, 'invoke', 'push', 1], [1, 'info', 'push', 1], ...alone(0, 'pop', null, 1))).toBe('valid')
+    expect(verdictOf(model, [1, 'invoke', 'push', 1], [1, 'info', 'push', 1], ...alone(0, 'pop', null, 1))).toBe(
+      'valid',
+    )
   })
 
   it('`element` is refused before a refutation rests on it', LONG, () => {
