@@ -116,9 +116,7 @@ function ofSearch(partition: KeyHistory, whole: Decision, allow: Allow): Counter
 
 function hasAllStates({ exact, refutation }: Decision): boolean {
   return (
-    refutation!.hint === undefined &&
-    exact.furthest === refutation!.position &&
-    exact.furthestStates.length === STATES_KEPT
+    refutation!.hint === undefined && exact.furthest === refutation!.position && exact.atFurthest.length === STATES_KEPT
   )
 }
 

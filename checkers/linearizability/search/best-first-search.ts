@@ -66,16 +66,14 @@ export class BestFirstSearch {
   readonly problem: Problem
   /** All operations that return before this position are explained. */
   furthest = -1
-  /** The first states that were reached at the furthest position. */
-  readonly furthestStates: number[] = []
+  /** The first configuration of each of the first states that were reached at the furthest position. */
+  readonly atFurthest: number[] = []
   /** The work since the search has reached the furthest position. */
   stuckFor = 0
   private readonly guess: Guess | undefined
   private readonly optional: OptionalWrites
   private readonly configurations: Configurations
   private readonly frontier: Frontier
-  /** The first configuration at the furthest position. */
-  private best = NONE
 
   constructor(problem: Problem, guess?: Guess) {
     this.problem = problem
@@ -117,7 +115,7 @@ export class BestFirstSearch {
     const { problem } = this
     const { data } = this.configurations
     const path: number[] = []
-    for (let one = this.best; one !== NONE; one = data[one + PARENT]!) path.push(one)
+    for (let one = this.atFurthest[0]!; one !== NONE; one = data[one + PARENT]!) path.push(one)
     const isListed = new Uint8Array(problem.rows.length)
     const rows = new Int32Array(problem.rows.length)
     const states = new Int32Array(problem.rows.length)
@@ -143,10 +141,11 @@ export class BestFirstSearch {
   /** Some states at the furthest position, for a counterexample: also those that a skipped optional write leads to. */
   lastStates(): number[] {
     const { data } = this.configurations
-    const states = new Set(this.furthestStates)
-    for (const state of this.optional.reachable(data[this.best + STATE]!, this.furthest, data, this.best + PLACED))
-      if (states.size < STATES_KEPT) states.add(state)
-      else break
+    const states = new Set(this.atFurthest.map(one => data[one + STATE]!))
+    for (const one of this.atFurthest)
+      for (const state of this.optional.reachable(data[one + STATE]!, this.furthest, data, one + PLACED))
+        if (states.size < STATES_KEPT) states.add(state)
+        else break
     return [...states]
   }
 
@@ -242,13 +241,14 @@ export class BestFirstSearch {
     const isInChain = write >= problem.count && this.optional.areChosen && p === data[parent + POSITION]
     const cost = isInChain ? data[parent + COST]! + COST_IN_CHAIN : this.costOf(data, child + PLACED, p)
     this.frontier.add(child, cost + (rivals > 0 ? COST_OF_RIVAL : 0))
+    const { atFurthest } = this
     if (p > this.furthest) {
       this.furthest = p
-      this.best = child
-      this.stuckFor = this.furthestStates.length = 0
+      this.stuckFor = atFurthest.length = 0
     }
-    const states = this.furthestStates
-    if (p === this.furthest && states.length < STATES_KEPT && !states.includes(state)) states.push(state)
+    if (p < this.furthest || atFurthest.length === STATES_KEPT) return
+    for (const other of atFurthest) if (data[other + STATE] === state) return
+    atFurthest.push(child)
   }
 
   /** Places every read that is legal in the state, and passes every placed target. Returns the new position. */

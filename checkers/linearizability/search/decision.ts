@@ -11,7 +11,7 @@ import { BestFirstSearch } from './best-first-search.ts'
 import { guessingSearch } from './guess.ts'
 import type { Problem } from './problem.ts'
 import { Slices } from './refute-slice.ts'
-import { type Refutation, refuteWindow } from './refute-window.ts'
+import { type Refutation, refuteRest, refuteWindow } from './refute-window.ts'
 
 /** The search of all orders first gets this much work alone, which decides most short histories. */
 const HEAD_START = 4_000
@@ -86,7 +86,8 @@ export class Decision {
     let found: Refutation | undefined
     if (model.element !== undefined) found = (this.slices ??= new Slices(problem)).refute(explained, share)
     // The states of a collection are too many for a sweep from the start.
-    if (model.leaves !== undefined || model.element === undefined) found ??= refuteWindow(problem, explained, share)
+    if (model.leaves !== undefined || model.element === undefined)
+      found ??= refuteWindow(problem, explained, share) ?? refuteRest(problem, explained, share / 4)
     if (found === undefined) return
     if (found.hint === undefined || isShippedHint(model, found.hint)) this.refuted({ position: found.position })
     else if (this.trustsUsersHints) this.refuted(found)

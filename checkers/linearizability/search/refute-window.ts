@@ -38,27 +38,39 @@ export interface Refutation {
 
 /** Sweeps windows that end shortly after the position at which the search is stuck, the shortest first. */
 export function refuteWindow(problem: Problem, stuck: number, share: number): Refutation | undefined {
-  const { transitions, from, lists, count, classes } = problem
+  const { transitions, from, lists, count } = problem
   const { work } = transitions
   const until = work.spent + share
   const last = Math.min(count - 1, stuck + lists[stuck + 1]! - lists[stuck]!)
   for (let before = from[stuck]!, width = 4; work.allows(until); width *= 2) {
-    const anchor = transitions.model.leaves === undefined ? START : anchorBefore(problem, before)
-    const state = anchor === START ? 0 : transitions.hints.stateLeftBy(classes[anchor]!)
-    const sweep = new Sweep(problem, anchor, state)
+    const anchor = anchorBefore(problem, before)
     // A window that is too hard leaves half of the work to the longer ones, whose anchors may be better.
-    const position = sweep.run(last, anchor === START ? until : (work.spent + until) / 2)
-    work.bytes -= sweep.bytes
-    if (position !== undefined) return anchor === START ? { position } : { position, hint: 'leaves' }
-    if (anchor === START) break
+    const found = sweepFrom(problem, anchor, last, anchor === START ? until : (work.spent + until) / 2)
+    if (found !== undefined || anchor === START) return found
     before = Math.min(before - width, anchor)
   }
   return undefined
 }
 
+/** Sweeps on to the end. The search may be stuck in a part that is valid but hard, before a result that is plainly wrong. */
+export function refuteRest(problem: Problem, stuck: number, share: number): Refutation | undefined {
+  const { from, count, transitions } = problem
+  return sweepFrom(problem, anchorBefore(problem, from[stuck]!), count - 1, transitions.work.spent + share)
+}
+
+function sweepFrom(problem: Problem, anchor: number, last: number, until: number): Refutation | undefined {
+  const { transitions, classes } = problem
+  const sweep = new Sweep(problem, anchor, anchor === START ? 0 : transitions.hints.stateLeftBy(classes[anchor]!))
+  const position = sweep.run(last, until)
+  transitions.work.bytes -= sweep.bytes
+  if (position === undefined) return undefined
+  return anchor === START ? { position } : { position, hint: 'leaves' }
+}
+
 /** Of the last anchors that return before a position, the last to be called: it leaves the least in doubt. */
 function anchorBefore({ transitions, classes, from }: Problem, position: number): number {
   let anchor = START
+  if (transitions.model.leaves === undefined) return anchor
   for (
     let x = position - 1;
     x >= 0 && (anchor === START || x >= Math.max(from[anchor]!, anchor - ANCHORS_TRIED));

@@ -5,7 +5,7 @@ import { partitionsOf } from '../../../checkers/linearizability/partition.ts'
 import { Decision, firstShare } from '../../../checkers/linearizability/search/decision.ts'
 import { operationsBefore, problemOf } from '../../../checkers/linearizability/search/problem.ts'
 import { Slices } from '../../../checkers/linearizability/search/refute-slice.ts'
-import { refuteWindow } from '../../../checkers/linearizability/search/refute-window.ts'
+import { refuteRest, refuteWindow } from '../../../checkers/linearizability/search/refute-window.ts'
 import { Transitions } from '../../../checkers/linearizability/search/transitions.ts'
 import { Work } from '../../../checkers/linearizability/search/work.ts'
 import type { History } from '../../../src/history/operation.ts'
@@ -34,7 +34,11 @@ export function forcedRefutations(history: History, options: LinearizabilityOpti
     const stride = Math.ceil(problem.count / positions)
     return Array.from({ length: problem.count }, (_, stuck) => stuck)
       .filter(stuck => stuck % stride === 0 || stuck === decision.explained)
-      .flatMap(stuck => [refuteWindow(problem, stuck, SHARE), slices?.refute(stuck, SHARE)])
+      .flatMap(stuck => [
+        refuteWindow(problem, stuck, SHARE),
+        refuteRest(problem, stuck, SHARE),
+        slices?.refute(stuck, SHARE),
+      ])
       .filter(found => found !== undefined)
       .map(({ position, hint }): Refuted => ({ by: hint ?? 'start', index: table.indexOf(problem.rows[position]!) }))
   })

@@ -95,7 +95,7 @@ it('a hard key hides nothing that the others show', LONG, () => {
   expect(checkLinearizability(interleaved([hard, stale, good, stale]), options)).toMatchObject({
     verdict: 'invalid',
     wrongPartitions: 2,
-    explored: { partitions: 4, decidedPartitions: 3 },
+    explored: { partitions: 4, decidedPartitions: 1 },
   })
   const unknown = checkLinearizability(interleaved([hard, good]), options)
   expect(unknown).toMatchObject({ verdict: 'unknown', exhausted: 'budget', explored: { stoppedAt: { of: 121 } } })

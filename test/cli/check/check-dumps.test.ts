@@ -8,7 +8,7 @@ import type { CheckHistoryOptions } from '../../../checkers/recorded/check-optio
 import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
 import { checkDumps } from '../../../src/cli/check/check-dumps.ts'
 import { LONG } from '../../long.ts'
-import { emptyFolder, inShell, MAIN, removeFolders, trial } from '../run-cli.ts'
+import { emptyFolder, inShell, removeFolders, trial } from '../run-cli.ts'
 
 afterAll(removeFolders)
 
@@ -302,7 +302,7 @@ describe('the command', () => {
   })
 })
 
-describe('inputs with one id', () => {
+describe('inputs that share an id, in a file or a pipe', () => {
   const records = (topic: string, ...amounts: number[]): string =>
     amounts
       .map((amount, offset) => `${JSON.stringify({ topic, partition: 0, offset, payload: { id: 'a', amount } })}\n`)
@@ -313,7 +313,7 @@ describe('inputs with one id', () => {
     const codeOf = async (inputs: number[], outputs: number[]) => {
       writeFileSync(join(cwd, 'in'), records('orders', ...inputs))
       writeFileSync(join(cwd, 'out'), records('invoices', ...outputs))
-      return (await inShell(cwd, `'${process.execPath}' '${MAIN}' check ${input} --output out --id value.id`)).code
+      return (await inShell(cwd, `trial check ${input} --output out --id value.id`)).code
     }
     expect([await codeOf([1, 1], [3, 4]), await codeOf([1, 2], [1, 1]), await codeOf([1, 2], [2, 1])]).toEqual([
       0, 2, 0,
