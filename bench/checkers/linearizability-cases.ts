@@ -20,15 +20,12 @@ import {
   uniqueRegister,
 } from './simulated-clients.ts'
 
-/** @param isExplained also builds the witness or the counterexamples */
-export function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean, isExplained = true): CaseChecker {
+function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean): CaseChecker {
   const check = new LinearizabilityCheck(deadline === undefined ? options : { ...options, deadline })
   return {
     add: operation => void check.add(operation),
     finish() {
-      const result = check.finish()
-      if (!isExplained) return { verdict: result.verdict }
-      const { verdict, explored, witness, engines, wrongPartitions, counterexamples } = result
+      const { verdict, explored, witness, engines, wrongPartitions, counterexamples } = check.finish()
       const placed = witness().reduce((sum, { order }) => sum + order.length, 0)
       return {
         verdict,

@@ -22,9 +22,10 @@ import { Command } from 'commander'
 import type { Case } from './case.ts'
 import { isHistoryKind, optionsOf } from './history-kinds.ts'
 import { ISOLATION_CASES } from './isolation-cases.ts'
-import { checkerOf, LINEARIZABILITY_CASES } from './linearizability-cases.ts'
+import { LINEARIZABILITY_CASES } from './linearizability-cases.ts'
 import { type Measured, measureCase, writeCase } from './measure-case.ts'
 import { hardHistories, historiesIn, printSideBySide, printVerdicts } from './side-by-side.ts'
+import { timedChecks } from './timed-checks.ts'
 
 const CASES: readonly Case[] = [...LINEARIZABILITY_CASES, ...ISOLATION_CASES]
 
@@ -139,7 +140,7 @@ const command = new Command('bench:checkers')
   .option('--write <CASE>', 'write its history to the file')
   .option('--measure <CASE>', 'check the file as this case, or as a history of this kind')
   .option('--explain', 'with --measure and a kind: also build the witness or the counterexamples')
-  .option('--checks <N>', 'with --measure: checks in this process, each with a line of output', Number, 1)
+  .option('--checks <N>', 'with --measure and a kind: checks in this process, each with a line of output', Number, 1)
   .option(
     '--limit <SECONDS>',
     'with --measure, or beside Porcupine: processor time for a check of linearizability',
@@ -151,15 +152,11 @@ const positionals = command.args
 
 if (flags.write !== undefined) writeCase(caseNamed(flags.write), positionals[0]!)
 else if (flags.measure !== undefined) {
-  const { measure, hints, explain = false } = flags
-  const one: Pick<Case, 'checker'> = isHistoryKind(measure)
-    ? { checker: deadline => checkerOf(optionsOf(measure, hints), deadline, explain) }
-    : caseNamed(measure)
-  for (let i = 0; i < flags.checks; i++) {
-    const measured = measureCase(one, positionals[0]!, flags.limit)
-    console.log(JSON.stringify(measured))
-    if (measured.verdict === 'unknown') break
-  }
+  const { measure, hints, checks, limit = Infinity, explain = false } = flags
+  const measured = isHistoryKind(measure)
+    ? await timedChecks(positionals[0]!, optionsOf(measure, hints), { checks, limitSeconds: limit, explain })
+    : [measureCase(caseNamed(measure), positionals[0]!, flags.limit)]
+  for (const one of measured) console.log(JSON.stringify(one))
 } else if (flags.porcupine === true)
   printSideBySide(Number(flags.repeats), { limitSeconds: flags.limit ?? 10, hints: flags.hints })
 else if (flags.hard === true || flags.folder !== undefined) {
