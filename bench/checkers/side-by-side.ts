@@ -16,9 +16,9 @@ import { writeCase } from './measure-case.ts'
 import { type NamedHistory, porcupineHistories, readHistory } from './porcupine-histories.ts'
 import { askPorcupine, porcupineFolder, type TimedVerdict } from './porcupine.ts'
 
-const CHECKS = 10
-/** The last checks of a process count as warm. */
-const WARM_CHECKS = 5
+/** V8 still compiles during the tenth check of a short history, so we go on. Porcupine's times no longer change. */
+const OUR_CHECKS = 100
+const THEIR_CHECKS = 10
 
 export interface Comparison {
   readonly limitSeconds: number
@@ -59,15 +59,16 @@ function timesOf({ name, expect }: NamedHistory, checker: string, processes: Pro
   if (other !== undefined) throw new Error(`${name} is ${expect}, and ${checker} said ${other.verdict}`)
   return {
     cold: median(processes.map(checks => checks[0]!)),
-    warm: median(processes.flatMap(checks => checks.slice(-WARM_CHECKS))),
+    'checks 6 to 10': median(processes.flatMap(checks => checks.slice(5, 10))),
+    warm: median(processes.flatMap(checks => checks.slice(-5))),
   }
 }
 
 function compare(one: NamedHistory, repeats: number, comparison: Comparison) {
   const turns = Array.from({ length: repeats }, () => ({
-    ours: askOurs(one, CHECKS, comparison),
-    theirs: askTheirs(one, CHECKS, comparison),
-    explained: askOurs(one, CHECKS, comparison, '--explain'),
+    ours: askOurs(one, OUR_CHECKS, comparison),
+    theirs: askTheirs(one, THEIR_CHECKS, comparison),
+    explained: askOurs(one, OUR_CHECKS, comparison, '--explain'),
   }))
   const of = (side: keyof (typeof turns)[number]): Processes => turns.map(turn => turn[side])
   return {
@@ -79,7 +80,7 @@ function compare(one: NamedHistory, repeats: number, comparison: Comparison) {
 }
 
 function rowsOf(title: string, all: readonly ReturnType<typeof compare>[]): string[][] {
-  return (['cold', 'warm'] as const).map(state => {
+  return (['cold', 'checks 6 to 10', 'warm'] as const).map(state => {
     const [ours, explained, theirs] = (['ours', 'explained', 'theirs'] as const).map(side =>
       sumOf(all.map(one => one[side][state])),
     )
@@ -92,7 +93,7 @@ function rowsOf(title: string, all: readonly ReturnType<typeof compare>[]): stri
   })
 }
 
-/** For Porcupine's own histories: the first check of a process, which is cold, and the last ones. */
+/** For Porcupine's own histories: the first check of a process, which is cold, and the last five, which are warm. */
 export function printSideBySide(repeats: number, comparison: Comparison): void {
   const all = porcupineHistories(porcupineFolder()).map(one => compare(one, repeats, comparison))
   const ofKind = (kind: NamedHistory['kind']) => all.filter(one => one.kind === kind)
