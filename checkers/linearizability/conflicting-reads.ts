@@ -6,7 +6,7 @@
  * result is still impossible. Later reads are preferred, so that the finding covers as little time as possible.
  */
 import type { KeyHistory } from './partition.ts'
-import type { Decision } from './search/decision.ts'
+import type { Decider } from './search/decider.ts'
 import type { Transitions } from './search/transitions.ts'
 import type { ShippedModel } from './shipped-model.ts'
 
@@ -20,7 +20,7 @@ export function conflictingReads(
   partition: KeyHistory,
   transitions: Transitions,
   impossible: number,
-  verdictWithout: (reads: ReadonlySet<number>) => Decision['verdict'],
+  verdictWithout: (reads: ReadonlySet<number>) => Decider['verdict'],
 ): readonly number[] {
   const { table } = partition
   const { revealingReads } = table.model as ShippedModel
@@ -31,7 +31,7 @@ export function conflictingReads(
   const needed: number[] = []
 
   /** The verdict with only the needed reads and the reads from this place on. */
-  const verdictFrom = (place: number): Decision['verdict'] => {
+  const verdictFrom = (place: number): Decider['verdict'] => {
     const omitted = new Set(reads.subarray(0, place))
     for (const row of needed) omitted.delete(row)
     return verdictWithout(omitted)

@@ -3,7 +3,7 @@
  * twice the work of the last, and a search goes on where it has paused.
  */
 import type { KeyCheck } from './key-check.ts'
-import { firstShare } from './search/decision.ts'
+import { firstShare } from './search/decider.ts'
 import type { Work } from './search/work.ts'
 
 /** Ends at the first invalid key, when no key is waiting, or when the steps or the time are used up. */
@@ -24,7 +24,7 @@ export function decideAll(keys: readonly KeyCheck[], work: Work): void {
     // The key that is stuck earliest has the fewest orders to rule out, so it comes first and gets the most.
     waiting = waiting
       .filter(key => key.isWaiting)
-      .sort((a, b) => (a.decision?.explained ?? 0) - (b.decision?.explained ?? 0))
+      .sort((a, b) => (a.decider?.explained ?? 0) - (b.decider?.explained ?? 0))
   }
 }
 

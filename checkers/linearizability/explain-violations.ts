@@ -11,7 +11,7 @@ import type { KeyHistory } from './partition.ts'
 import { possibleResults } from './possible-results.ts'
 import { type Counterexample, indicesOf, infoOf } from './result.ts'
 import { STATES_KEPT } from './search/best-first-search.ts'
-import { Decision, firstShare } from './search/decision.ts'
+import { Decider, firstShare } from './search/decider.ts'
 import { operationsBefore, problemOf } from './search/problem.ts'
 import { Transitions } from './search/transitions.ts'
 import { type LinearizabilityLimits, type Work, WORK_PER_STEP } from './search/work.ts'
@@ -52,10 +52,10 @@ export function explainViolations(keys: readonly KeyCheck[], work: Work, limits:
   }
   const wrong = keys.filter(key => key.verdict === 'invalid')
   const counterexamples = wrong.slice(0, COUNTEREXAMPLES_KEPT).map(key => {
-    const { partition, decision, monitored } = key
+    const { partition, decider, monitored } = key
     const before = work.bytes
-    const built = decision
-      ? ofSearch(partition, decision, allow)
+    const built = decider
+      ? ofSearch(partition, decider, allow)
       : ofMonitor(partition, monitored as Violation, work, allow)
     work.bytes = before
     key.release()
@@ -71,17 +71,17 @@ function decideBefore(
   until: number,
   trustsUsersHints: boolean,
   omitted?: ReadonlySet<number>,
-): Decision | undefined {
+): Decider | undefined {
   if (!transitions.work.allows(Infinity)) return undefined
   const problem = problemOf(transitions, operationsBefore(partition, transitions, until, omitted))
-  return problem && new Decision(problem, trustsUsersHints).finish()
+  return problem && new Decider(problem, trustsUsersHints).finish()
 }
 
 /**
  * A refutation shows that the first wrong return is no later than its position, and an order shows that it is no
  * earlier than its end. While the two differ, the history before the refuted return is decided by itself.
  */
-function ofSearch(partition: KeyHistory, whole: Decision, allow: Allow): Counterexample {
+function ofSearch(partition: KeyHistory, whole: Decider, allow: Allow): Counterexample {
   const { table, returned } = partition
   const { transitions } = whole.problem
   allow(STEPS_FOR_STATES)
@@ -114,7 +114,7 @@ function ofSearch(partition: KeyHistory, whole: Decision, allow: Allow): Counter
   }
 }
 
-function hasAllStates({ exact, refutation }: Decision): boolean {
+function hasAllStates({ exact, refutation }: Decider): boolean {
   return (
     refutation!.hint === undefined && exact.furthest === refutation!.position && exact.atFurthest.length === STATES_KEPT
   )

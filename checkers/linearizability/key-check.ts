@@ -4,7 +4,7 @@ import { NEVER } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
 import { inconsistent, replay, replayMonitorsOrder } from './replay.ts'
 import type { HardKey } from './result.ts'
-import { Decision } from './search/decision.ts'
+import { Decider } from './search/decider.ts'
 import { operationsBefore, problemOf } from './search/problem.ts'
 import { Transitions } from './search/transitions.ts'
 import type { Work } from './search/work.ts'
@@ -21,7 +21,7 @@ export class KeyCheck {
   /** The verdict of the monitor, if it has one. */
   monitored: MonitorVerdict | undefined
   /** The search, while it is under way or if it has found a violation. */
-  decision: Decision | undefined
+  decider: Decider | undefined
   /** The memory that the search holds. */
   bytes = 0
   private readonly engine: Engine
@@ -52,8 +52,8 @@ export class KeyCheck {
   obstacle(): HardKey {
     const { table, key, returned } = this.partition
     const reached = { key: table.keys.value(key), explained: 0, of: returned.length }
-    if (this.decision === undefined) return this.lastObstacle ?? { ...reached, ...this.widestPoint(), states: 0 }
-    const { explained, problem } = this.decision
+    if (this.decider === undefined) return this.lastObstacle ?? { ...reached, ...this.widestPoint(), states: 0 }
+    const { explained, problem } = this.decider
     return {
       ...reached,
       explained,
@@ -69,13 +69,13 @@ export class KeyCheck {
     if (!this.hasBegun) this.askMonitor()
     if (!this.isWaiting || !work.allows(Infinity)) return
     const before = work.bytes
-    const decision = (this.decision ??= this.newDecision())
-    decision?.turn(share)
+    const decider = (this.decider ??= this.newDecider())
+    decider?.turn(share)
     this.bytes += work.bytes - before
-    if (decision === undefined) return this.giveUp()
-    if (decision.verdict === 'unknown') return
-    const order = checkedOrder(this.partition, decision)
-    this.verdict = decision.verdict
+    if (decider === undefined) return this.giveUp()
+    if (decider.verdict === 'unknown') return
+    const order = checkedOrder(this.partition, decider)
+    this.verdict = decider.verdict
     if (this.verdict === 'invalid') return
     this.found = order
     this.release()
@@ -91,7 +91,7 @@ export class KeyCheck {
   release(): void {
     this.work.bytes -= this.bytes
     this.bytes = 0
-    this.decision = undefined
+    this.decider = undefined
   }
 
   private askMonitor(): void {
@@ -103,10 +103,10 @@ export class KeyCheck {
     else if (this.engine === 'monitor') this.gaveUp = 'monitor'
   }
 
-  private newDecision(): Decision | undefined {
+  private newDecider(): Decider | undefined {
     const transitions = new Transitions(this.partition, this.work)
     const problem = problemOf(transitions, operationsBefore(this.partition, transitions, NEVER))
-    return problem && new Decision(problem)
+    return problem && new Decider(problem)
   }
 
   /** For a key without a search: the most completed operations that are open at once, and all others. */
@@ -124,14 +124,14 @@ export class KeyCheck {
 }
 
 /**
- * Replays the longest order that a decision has found. If it has refuted the next operation, the model must refuse that
+ * Replays the longest order that a decider has found. If it has refuted the next operation, the model must refuse that
  * one, too.
  * @throws TrialError('usage')
  */
-export function checkedOrder(partition: KeyHistory, decision: Decision): Int32Array {
-  const { problem, explained, refutation } = decision
+export function checkedOrder(partition: KeyHistory, decider: Decider): Int32Array {
+  const { problem, explained, refutation } = decider
   const { model, states, calls, outputs } = problem.transitions
-  const order = decision.leader.order()
+  const order = decider.leader.order()
   const state = replay(partition, order.rows, explained, (branches, i) =>
     Math.max(
       0,

@@ -68,7 +68,8 @@ export class Hints {
    */
   checkElements(kept: readonly Identity[]): boolean {
     const { steps = [], transitions, elements } = this
-    const [first, last] = [new Map<string, Identity>(), new Map<string, Identity>()]
+    const first = new Map<string, Identity>()
+    const last = new Map<string, Identity>()
     for (let at = 0; at < steps.length; at += 3) {
       const element = elements[steps[at + 1]!]
       if (element === undefined) continue
@@ -93,7 +94,9 @@ export class Hints {
     for (let at = 0; at < end; at += 3) {
       if (!transitions.work.allows(Infinity)) return false
       transitions.work.spent++
-      const [state, cls, next] = [steps[at]!, steps[at + 1]!, steps[at + 2]!]
+      const state = steps[at]!
+      const cls = steps[at + 1]!
+      const next = steps[at + 2]!
       const before = sliced[state]!
       const stepped = (): number[] => before.flatMap(one => transitions.statesIn(transitions.next(one, cls)))
       let after = before

@@ -13,7 +13,7 @@ import type { KeyHistory } from '../partition.ts'
 import type { Transitions } from './transitions.ts'
 import { MAX_BYTES } from './work.ts'
 
-export interface Operations {
+export interface ProblemRows {
   /** Rows in the order of their returns, and the places of these returns in the history. */
   readonly required: ArrayLike<number>
   readonly returns: Int32Array
@@ -30,7 +30,7 @@ export function operationsBefore(
   transitions: Transitions,
   until: number,
   omitted?: ReadonlySet<number>,
-): Operations {
+): ProblemRows {
   const { calls, returns } = table
   let count = returned.length
   while (count > 0 && returns[returned[count - 1]!]! >= until) count--
@@ -43,7 +43,7 @@ export function operationsBefore(
 }
 
 /** Undefined if so many operations are open at once that their lists would not fit into the memory of a search. */
-export function problemOf(transitions: Transitions, operations: Operations): Problem | undefined {
+export function problemOf(transitions: Transitions, operations: ProblemRows): Problem | undefined {
   const { required, returns } = operations
   const { calls } = transitions.table
   const firstPositions = new Int32Array(required.length + operations.optional.length)
@@ -81,7 +81,12 @@ class Problem {
   readonly words: number
   readonly bytes: number
 
-  constructor(transitions: Transitions, { required, returns, optional }: Operations, from: Int32Array, listed: number) {
+  constructor(
+    transitions: Transitions,
+    { required, returns, optional }: ProblemRows,
+    from: Int32Array,
+    listed: number,
+  ) {
     this.transitions = transitions
     this.count = required.length
     this.returns = returns

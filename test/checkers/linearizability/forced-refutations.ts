@@ -2,7 +2,7 @@
 import type { LinearizabilityOptions } from '../../../checkers/linearizability/check-linearizability.ts'
 import { NEVER, OperationTable } from '../../../checkers/linearizability/operation-table.ts'
 import { partitionsOf } from '../../../checkers/linearizability/partition.ts'
-import { Decision, firstShare } from '../../../checkers/linearizability/search/decision.ts'
+import { Decider, firstShare } from '../../../checkers/linearizability/search/decider.ts'
 import { operationsBefore, problemOf } from '../../../checkers/linearizability/search/problem.ts'
 import { Slices } from '../../../checkers/linearizability/search/refute-slice.ts'
 import { refuteRest, refuteWindow } from '../../../checkers/linearizability/search/refute-window.ts'
@@ -28,12 +28,12 @@ export function forcedRefutations(history: History, options: LinearizabilityOpti
     const transitions = new Transitions(partition, new Work({ budget: Infinity }))
     const problem = problemOf(transitions, operationsBefore(partition, transitions, NEVER))!
     // An operation serves as an anchor only after the search has computed one of its steps.
-    const decision = new Decision(problem)
-    decision.turn(8 * firstShare(problem.count))
+    const decider = new Decider(problem)
+    decider.turn(8 * firstShare(problem.count))
     const slices = options.model.element && new Slices(problem)
     const stride = Math.ceil(problem.count / positions)
     return Array.from({ length: problem.count }, (_, stuck) => stuck)
-      .filter(stuck => stuck % stride === 0 || stuck === decision.explained)
+      .filter(stuck => stuck % stride === 0 || stuck === decider.explained)
       .flatMap(stuck => [
         refuteWindow(problem, stuck, SHARE),
         refuteRest(problem, stuck, SHARE),

@@ -19,7 +19,7 @@ const HEAD_START = 4_000
 /** In proportion to the work of setting up the problem, and enough for a history without hard choices. */
 export const firstShare = (operations: number): number => HEAD_START + 32 * operations
 
-export class Decision {
+export class Decider {
   readonly problem: Problem
   readonly exact: BestFirstSearch
   verdict: 'valid' | 'invalid' | 'unknown' = 'unknown'
