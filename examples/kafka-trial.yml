@@ -22,9 +22,9 @@ jobs:
         with:
           path: ~/.cache/kafka-trial/postgres-*
           key: kafka-trial-pglite@0.6.3
-      - run: npx trial run --time 10m --reporter pretty,github,junit=reports/results.xml,html=reports/index.html ${{ github.event_name != 'schedule' && '--no-risks' || '' }}
+      - run: npx trial run --reporter pretty,github,junit=reports/results.xml,html=reports/index.html ${{ github.event_name != 'schedule' && '--no-risks' || '--time 30m' }}
         env:
-          # Pull requests and pushes keep their seed, and --time decides how many trials run. Each night takes a new seed.
+          # Pull requests and pushes keep their seed. Each night takes a new one.
           TRIAL_SEED: ${{ github.event_name == 'schedule' && github.run_id || 'fixed' }}
       - uses: actions/upload-artifact@v6
         if: always()

@@ -63,3 +63,6 @@ export function bodyLiteral(body: string): string {
 /** Such as `401` or `200 {"ok":false}`. */
 export const responseText = ({ status, body }: InjectedResponse): string =>
   body === undefined ? String(status) : `${status} ${bodyLiteral(body)}`
+
+/** Every host may respond with this, whatever a definition lists. */
+export const RATE_LIMITED: InjectedResponse = { status: 429 }

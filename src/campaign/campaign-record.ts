@@ -19,6 +19,7 @@ import type { CampaignOutcome } from './campaign-outcome.ts'
 import { campaignNameOf, type CampaignRequest, isShardWithoutBlock, plannedTrials } from './campaign-request.ts'
 import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
+import { RequiredRuns } from './required-runs.ts'
 import { seedLogger, withOrigin } from './printed-seeds.ts'
 import { CampaignProgress } from './campaign-progress.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
@@ -34,7 +35,7 @@ import { withUnknownReports } from './unknown-reports.ts'
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
 import { turnsFor } from '../plan/sweep/sweep-turns.ts'
-import { isService } from '../config/workload-kind.ts'
+import { hasCommand, isService } from '../config/workload-kind.ts'
 
 export interface TrialListener {
   /** True if it also prints the seeds of trials without findings. */
@@ -75,6 +76,7 @@ export class CampaignRecord {
   private readonly state: TrialKeeper | undefined
   private readonly pendingReports: Promise<void>[] = []
   private readonly progress: CampaignProgress
+  private readonly required = new RequiredRuns()
   private readonly withOwnCheck = new Set<string>()
   /** Those that have not worked even without faults. */
   readonly hopelessWorkloads = new Set<string>()
@@ -212,6 +214,8 @@ export class CampaignRecord {
     const untried = seemsWhole ? own.filter(name => !Object.hasOwn(result.workloads, name)) : []
     // A user who gives fewer seeds than workloads has chosen that, so only a lack of time fails the campaign.
     if (ended === 'time') tally.addNotRun(untried.map(name => `${name} was not tested: --time was used up`))
+    const commands = request.workloads.filter(hasCommand).map(({ name }) => name)
+    tally.addNotRun(this.required.missing(subjects.some(one => one.ended === 'time' && !commands.includes(one.name))))
     return {
       ...result,
       ...(!isInterrupted && { unknownTrials: await withUnknownReports(result, request, this.output) }),
@@ -279,6 +283,7 @@ export class CampaignRecord {
       ...(property !== undefined && { property }),
     }
     this.tally.add(trial)
+    this.required.add(trial)
     if (hasRunOwnCheck(record, this.request)) this.withOwnCheck.add(record.workload)
     if (trial.hasProbes === true) this.progress.awaitsProbes = false
     for (const reporter of this.reporters) reporter.onResult?.(trial, this.campaign)

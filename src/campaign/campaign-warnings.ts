@@ -22,7 +22,7 @@ export const warningLines = (outcome: CampaignOutcome): readonly string[] => [
  */
 function scheduleWarnings(outcome: CampaignOutcome): readonly string[] {
   const { passes = [], workloads, totals, campaign, ended } = outcome
-  if (campaign.shard !== null || (ended !== 'complete' && ended !== 'time')) return []
+  if (campaign.shard !== null || ended !== 'complete') return []
   return passes.flatMap(({ workload, trialsLeft, isComplete }) =>
     trialsLeft !== undefined && workloads[workload]!.invalid === 0 && (isComplete || totals.trials >= DEFAULT_TRIALS)
       ? `warning: ${count(trialsLeft, 'planned trial')} of ${workload} did not run, ` +

@@ -2,6 +2,7 @@
  * Reads the JSON Lines of several shards as one campaign, and reports which of its trials are missing: a shard that was
  * killed must not look as if all of its trials had passed.
  */
+import { RequiredRuns } from './required-runs.ts'
 import { partsOf } from '../base/files/descriptors.ts'
 import { isSystemError, reasonOf } from '../base/files/write-file.ts'
 import { decodeParts } from '../base/files/file-text.ts'
@@ -33,6 +34,7 @@ interface Shard {
   readonly workloads: Set<string>
   /** The sweeps among these trials, by workload. */
   readonly sweeps: Map<string, Sweep>
+  readonly required: RequiredRuns
   /**
    * The last line that a campaign writes if it ends before all of its trials have run. Undefined: all have run, or the
    * campaign was killed or is still running.
@@ -124,6 +126,7 @@ export class MergedFiles {
       replayed: new Set(),
       workloads: new Set(),
       sweeps: new Map(),
+      required: new RequiredRuns(),
       end: undefined,
     }
     this.shards.set(name, shard)
@@ -131,7 +134,8 @@ export class MergedFiles {
   }
 
   private isNew({ trial, campaign }: ParsedTrialRecord): boolean {
-    const { finished, replayed, workloads, sweeps } = this.shardOf(campaign)
+    const { finished, replayed, workloads, sweeps, required } = this.shardOf(campaign)
+    required.add(trial)
     const seen = trial.kind === 'replayed' ? replayed : finished
     const name = `${trial.kind ?? 'trial'} ${trial.index}`
     const isKnown = seen.has(name)
@@ -171,7 +175,8 @@ function untested(group: readonly Shard[]): readonly string[] {
   const ofTrials = ownWorkloads
     .filter(name => isTimeUp && !names.includes(name) && !group.some(({ workloads }) => workloads.has(name)))
     .map(name => `${name} was not tested: --time was used up`)
-  return [...ofSweeps, ...(lacksTrials ? ['no simulated trial ran'] : ofTrials)]
+  const cutShort = new Set(group.flatMap(({ required, end }) => required.missing(end?.ended === 'time')))
+  return [...ofSweeps, ...cutShort, ...(lacksTrials ? ['no simulated trial ran'] : ofTrials)]
 }
 
 const nameOf = ({ baseSeed, settings, trials, schedules, shard }: CampaignName): string =>

@@ -29,7 +29,7 @@ function workflowIn(files: Files, more: Partial<WorkflowRequest> = {}) {
   const request = { here: '', config: undefined, commands: [], hasPackage: false, packages: [], ...more }
   const { text, missing } = workflowOf({ root, project: openProject(root) }, request)
   const steps = stepsOf(text)
-  return { text, missing, steps, runs: steps.flatMap(({ run }) => run?.replace(/ --time.*/, '') ?? []) }
+  return { text, missing, steps, runs: steps.flatMap(({ run }) => run?.replace(/ --reporter.*/, '') ?? []) }
 }
 
 const managedBy = (packageManager: string): Files => ({ 'package.json': JSON.stringify({ packageManager }) })

@@ -171,6 +171,7 @@ const TRIAL = {
   token: z.optional(tokenSchema),
   scheduleLength: z.optional(count),
   isAfterSchedule: z.optional(z.boolean()),
+  isBeforeLastRequired: z.optional(z.boolean()),
   hasProbes: z.optional(z.boolean()),
   countsFrom: z.optional(count),
   cause: z.optional(text),

@@ -38,7 +38,8 @@ const REPORTERS = 'pretty,github,junit=reports/results.xml,html=reports/index.ht
 /** The recording of a `command`, finished or not. Its records and statements are not masked. */
 const RECORDINGS = 'session.jsonl*'
 const SEED = "${{ github.event_name == 'schedule' && github.run_id || 'fixed' }}"
-const RISKS = "${{ github.event_name != 'schedule' && '--no-risks' || '' }}"
+/** A pull request gets all required runs, however slow its runner is. Only the night searches beyond them. */
+const EXTENT = "${{ github.event_name != 'schedule' && '--no-risks' || '--time 30m' }}"
 const NAMESPACES: WorkflowStep = {
   name: 'Allow the network namespaces that isolate the service',
   run: 'sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0',
@@ -71,7 +72,7 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
   const isGlobal = !hasPackage && commands.length > 0 && commands.every(({ executable }) => executable !== 'node')
   if (isGlobal) missing.push(`commit the package file of Kafka Trial, which \`npm pack\` makes, as ${PACKAGE_FILE}`)
   const node = isGlobal ? globalSetup(request.packages) : projectSetup(checkout, here)
-  const flags = `${config === undefined ? '' : `--config ${shellWord(config)} `}--time 10m --reporter ${REPORTERS}`
+  const flags = `${config === undefined ? '' : `--config ${shellWord(config)} `}--reporter ${REPORTERS}`
   const reports = posix.join(here, 'reports')
   const steps: readonly WorkflowStep[] = [
     { uses: 'actions/checkout@v5' },
@@ -80,7 +81,7 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
     ...new Map(builds.map(step => [JSON.stringify(step), step])).values(),
     ...(commands.length === 0 ? [] : [NAMESPACES]),
     ...(request.pglite === undefined ? [] : [initdbCache(request.pglite)]),
-    { ...runIn(here, `${node.trial} run ${flags} ${RISKS}`), env: { TRIAL_SEED: SEED } },
+    { ...runIn(here, `${node.trial} run ${flags} ${EXTENT}`), env: { TRIAL_SEED: SEED } },
     {
       uses: 'actions/upload-artifact@v6',
       if: 'always()',
@@ -103,8 +104,7 @@ function textOf(steps: readonly WorkflowStep[]): string {
   })
   const variables = document.getIn(['jobs', 'trial', 'steps', steps.findIndex(({ env }) => env !== undefined), 'env'])
   Object.assign(variables as object, {
-    commentBefore:
-      ' Pull requests and pushes keep their seed, and --time decides how many trials run. Each night takes a new seed.',
+    commentBefore: ' Pull requests and pushes keep their seed. Each night takes a new one.',
   })
   return document.toString({ lineWidth: 0, nullStr: '', singleQuote: true })
 }

@@ -352,7 +352,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   readonly responses?: Readonly<Record<string, ResponseDefinition>>
   /**
    * Further responses with which outside hosts can fail, by `host`, `host:port` or `*` for all. The sweep refuses each
-   * call to the host with each of them, as it does with 503. Such a call has no effect, whatever the status is.
+   * call to the host with each of them, as with 503 and 429. Such a call has no effect, whatever the status is.
    * @default {}
    * @example { 'slack.com': [{ status: 401 }, { status: 200, body: { ok: false } }] }
    */

@@ -1,5 +1,11 @@
 /** Validates and looks up `failureResponses`, the responses with which a definition says that its hosts can fail. */
-import { injectedResponse, type InjectedResponse, responseProblem, responseText } from '../../base/failure-response.ts'
+import {
+  injectedResponse,
+  type InjectedResponse,
+  RATE_LIMITED,
+  responseProblem,
+  responseText,
+} from '../../base/failure-response.ts'
 import { isFields } from '../../base/kinds.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { ServiceDefinition } from './definition.ts'
@@ -35,9 +41,11 @@ function listedFor({ failureResponses = {} }: Listing, origin: string): readonly
   return [...new Map(all.map(injectedResponse).map(one => [responseText(one), one])).values()]
 }
 
-/** Every service must handle 503, which is the response of a `refuse` that names none. */
+/** Every service must handle 429, and 503, which is the response of a `refuse` that names none. */
 export const isListed = (definition: Listing, origin: string, response: InjectedResponse): boolean =>
-  [{ status: 503 }, ...listedFor(definition, origin)].some(one => responseText(one) === responseText(response))
+  [{ status: 503 }, RATE_LIMITED, ...listedFor(definition, origin)].some(
+    one => responseText(one) === responseText(response),
+  )
 
 export const uncalledHosts = ({ failureResponses = {} }: Listing, origins: readonly string[]): readonly string[] =>
   Object.keys(failureResponses).filter(host => !origins.some(origin => isHostOf(host, origin)))

@@ -77,7 +77,7 @@ it.each<[string, Partial<SinkCounts>]>([
 })
 
 it.each<[string, Partial<Sweep>]>([
-  ['raise --time', { planned: 3, isComplete: false, cutShort: 'time' }],
+  ['raise --rounds', { cutShort: 'rounds' }],
   ['choose', {}],
 ])('the remedy for a fault that was not tried is: %s', async (remedy, sweep) => {
   const pass = { ...SWEEP, untried: ['delay before A'], ...sweep }

@@ -70,9 +70,10 @@ it('gives each trial the check of the user, also if variants can fail the campai
 })
 
 it('is unknown after an error in a required run, and has a gap after an error in any other', LONG, async () => {
-  const failIn = (hasResponse: boolean) =>
+  const failIn = (isProbe: boolean) =>
     modelCampaign({
-      outcome: ({ scenario = [] }) => scenario.length > 1 && 'response' in scenario[0]! === hasResponse && 'error',
+      outcome: ({ scenario = [] }) =>
+        scenario.length > 1 && [401, 500].includes(scenario[0]!.response?.status ?? 503) === isProbe && 'error',
     })
   expect(severityOf(await failIn(false))).toBe('unknown')
   // The same fault passes after the usual refusal, which must not erase the gap.

@@ -21,7 +21,7 @@ async function eachMessage({ message: { value }, heartbeat }) {
   for (;;) {
     const { status, ok } = await post(value).catch(() => ({}))
     if (status === 200 && (ok !== false || MODE === 'trusts-status')) return
-    if (status === 401 && MODE === 'drops-401') return
+    if (MODE === `drops-${status}`) return
     if (status === 401 && MODE === 'dead-letters') return producer.send({ topic: 'dlq', messages: [{ value }] })
     await sleep(500).then(heartbeat)
   }

@@ -119,7 +119,8 @@ export class ProcessSubject implements Subject<Experiment> {
     if (parallelRuns.isBusy) await parallelRuns.stop()
     const { isComplete, untried = [] } = planned?.coverage() ?? this.sweep
     const limitedBy = untried.length === 0 ? undefined : scheduler.shard.of > 1 ? 'shard' : 'rounds'
-    const cutShort = isComplete ? limitedBy : cutShortBy(ended, scheduler)
+    const lacksRuns = this.conditions?.isCutShort === true || this.variants.isCutShort
+    const cutShort = isComplete ? (lacksRuns ? 'time' : limitedBy) : cutShortBy(ended, scheduler)
     this.withdrawDuplicate?.()
     for (const duplicate of this.duplicates.slice(0, MAX_DUPLICATES))
       if (scheduler.isNew(failureKindOf(duplicate.finding))) await this.confirm(duplicate)

@@ -22,6 +22,7 @@ export interface Scheduled {
   readonly turn: number
   /** As in `TrialSummary`. */
   readonly scheduleLength: number | undefined
+  readonly isBeforeLastRequired: boolean | undefined
   /** The index of the first trial after the first tier. It is undefined if the workload has no sweep. */
   readonly firstTierEnd: number | undefined
   /** The faults that the user has chosen fit no injection point. */
@@ -73,6 +74,11 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
     run: { seed: job.seed, choice, experiment },
     turn,
     scheduleLength: !hasServiceSchedule(options, workload) ? usual : isFirst ? undefined : own,
+    // The first trial of a service does not know its bounds yet.
+    isBeforeLastRequired:
+      conditions !== undefined || hasSweptWork
+        ? (isFirst && conditions !== undefined) || turn + 1 < schedule.trials.length
+        : undefined,
     firstTierEnd: isSwept(options, workload) ? turnsFor(work.firstTier.length, generate) * workloads : undefined,
     lacksFaults: isSwept(options, workload) && !hasSweptWork && !hasRandomTrials(generate),
     isFirstExperiment: faults !== undefined && faults === work.sweep[0],

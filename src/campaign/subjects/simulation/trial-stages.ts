@@ -40,7 +40,7 @@ import { isService } from '../../../config/workload-kind.ts'
 export class TrialStages {
   readonly context: TrialContext
   /** It is known as soon as the trial is scheduled, even if a later stage throws. */
-  placeInSchedule: Pick<TrialSummary, 'scheduleLength' | 'isAfterSchedule'> = {}
+  placeInSchedule: Pick<TrialSummary, 'scheduleLength' | 'isAfterSchedule' | 'isBeforeLastRequired'> = {}
   private readonly checkOptions: CheckPlanOptions
   /** The time at which the latest run began. */
   private started = 0
@@ -55,10 +55,11 @@ export class TrialStages {
   /** @returns undefined if the campaign ends with its schedule, and the trial lies after it */
   async schedule(): Promise<Scheduled | undefined> {
     const scheduled = await scheduledRun(this.context)
-    const { turn, scheduleLength } = scheduled
+    const { turn, scheduleLength, isBeforeLastRequired } = scheduled
+    if (isBeforeLastRequired !== undefined) this.placeInSchedule = { isBeforeLastRequired }
     if (scheduleLength === undefined) return scheduled
     const isAfterSchedule = turn >= scheduleLength
-    this.placeInSchedule = { scheduleLength, ...(isAfterSchedule && { isAfterSchedule }) }
+    this.placeInSchedule = { ...this.placeInSchedule, scheduleLength, ...(isAfterSchedule && { isAfterSchedule }) }
     return isAfterSchedule && this.context.options.endsWithSchedule ? undefined : scheduled
   }
 

@@ -61,13 +61,14 @@ it.each([
 
 describe.skipIf(process.platform === 'win32')('a real process whose host keeps failing', LONG, () => {
   it('passes if it retries until the host is back', async () => {
-    const { code, stderr, passes } = await run({}, { ready: 'is up' }, '--faults', 'refuse,delay', '--rounds', '4')
+    const { code, stderr, passes } = await run({}, { ready: 'is up' }, '--faults', 'refuse,delay', '--rounds', '5')
     expect(code, stderr).toBe(0)
     expect(passes[0].tried.filter(({ isInjected }) => isInjected).map(({ round }) => round)).toEqual([
       REFUSAL,
       'delay after POST /send',
       'refuse before OffsetCommit',
       'delay after OffsetCommit',
+      `${REFUSAL} with 429`,
     ])
     // These are all single faults, since those at the start of a process need `kill`.
     expect(passes[0].cutShort).toBeUndefined()

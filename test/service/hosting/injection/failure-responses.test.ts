@@ -89,7 +89,7 @@ it('probes each outside endpoint once with each status that its host does not li
 })
 
 it('treats the usual refusal as listed for every host', () => {
-  expect([503, 500].map(status => isListed({}, 'https://a', { status }))).toEqual([true, false])
+  expect([503, 429, 500].map(status => isListed({}, 'https://a', { status }))).toEqual([true, true, false])
 })
 
 describe('a simulated service', LONG, () => {
@@ -101,6 +101,17 @@ describe('a simulated service', LONG, () => {
     const { firstTier } = planSweep((await surveyPoints(workload)).points, { faults: ['refuse'], seed: '' })
     const added = firstTier.filter(([aimed]) => aimed!.response)
     expect(added.map(experimentText)).toEqual([`${REFUSAL} with 200 {"ok":false}`])
+    expect(await anomaliesOf(workload, added[0]!)).toEqual(anomalies)
+  })
+
+  it.each([
+    ['drops-429', ['never-handled']],
+    ['correct', []],
+  ])('in the mode %s has %j at a 429, which the sweep tries unasked', async (mode, anomalies) => {
+    const workload = poster(mode)
+    const { singles } = planSweep((await surveyPoints(workload)).points, { faults: ['refuse'], seed: '' })
+    const added = singles.filter(([aimed]) => aimed!.response)
+    expect(added.map(experimentText)).toEqual([`${REFUSAL} with 429`])
     expect(await anomaliesOf(workload, added[0]!)).toEqual(anomalies)
   })
 

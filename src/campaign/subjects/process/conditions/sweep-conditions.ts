@@ -33,6 +33,8 @@ const SMALL_RECORD_BYTES = 200
 export class SweepConditions {
   /** Whether the runs within the bounds were put off until the first tier (the likeliest experiments) has ended. */
   awaitsFirstTier = false
+  /** Whether the time limit has kept a run from counting for the verdict. */
+  isCutShort = false
   private readonly service: SweptService
   readonly plan: ConditionPlan
   readonly options: SweepOptions
@@ -120,6 +122,7 @@ export class SweepConditions {
       const names = Object.keys(planned.conditions).join(', ')
       const isLate =
         scheduler.limit === 'time' || (!scheduler.limit && !options.conditions && this.runner.overruns(planned))
+      this.isCutShort ||= isLate
       if (isLate) options.warn?.(`--time ended the sweep before \`${names}\` was tried`)
       if (isLate || scheduler.limit === 'failures') {
         this.runner.addToList(planned, 'not-run', 'the sweep ended early')
@@ -137,6 +140,7 @@ export class SweepConditions {
         scheduler.isTimeUp &&
         verdictOf(run).verdict === 'valid'
       ) {
+        this.isCutShort = true
         options.warn?.(`--time ended the sweep before \`${names}\` was tried with all its faults`)
         this.runner.addToList(planned, 'not-run', 'the sweep ended early')
       }

@@ -54,6 +54,8 @@ export class SweepVariants {
   private readonly rejections = new Map<string, string | undefined>()
   /** Whether the variants that can fail the campaign were started. */
   private hasStarted = false
+  /** Whether the time limit has kept one of them from running. */
+  isCutShort = false
 
   /** @param baseRunner makes the runs with the unchanged input of the definition */
   constructor(baseRunner: SweepRunner, options: SweepOptions) {
@@ -111,7 +113,7 @@ export class SweepVariants {
     const mayContinue = (): boolean =>
       tried.length < MAX_VARIANTS &&
       [...this.rejections.values()].filter(Boolean).length < MAX_REJECTED &&
-      this.hasTime(scheduler)
+      this.hasTimeForRequired(scheduler)
     for await (const name of this.acceptedVariants(names, mayContinue)) {
       tried.push(name)
       await this.runVariant(name, scheduler, check).catch((error: unknown) =>
@@ -149,7 +151,8 @@ export class SweepVariants {
   private async tryUpdates(scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
     const { workload, baselineReference: baseline } = this.baseRunner
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return
-    if (!this.hasTime(scheduler)) {
+    const isRequired = check !== undefined && this.statedUpdates.length > 0
+    if (!(isRequired ? this.hasTimeForRequired(scheduler) : this.hasTime(scheduler))) {
       for (const name of check ? this.statedUpdates : this.inferredUpdates) this.list.addVariant(name, 'not-run')
       return
     }
@@ -160,8 +163,10 @@ export class SweepVariants {
     for (const name of unstatedUpdates) this.list.addVariant(name, 'not-sent')
     this.drop(dropped)
     for (const name of updates.filter(one => check !== undefined || !this.statedUpdates.includes(one)))
-      if (scheduler.isTimeUp) this.list.addVariant(name, 'not-run')
-      else
+      if (scheduler.isTimeUp) {
+        this.isCutShort ||= isRequired
+        this.list.addVariant(name, 'not-run')
+      } else
         await this.runVariant(name, scheduler, check).catch((error: unknown) =>
           this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
         )
@@ -170,6 +175,12 @@ export class SweepVariants {
   /** A variant takes about as long as the first run did with its reference runs. */
   private hasTime({ limit, deadline }: Scheduler<Experiment>): boolean {
     return limit === undefined && Date.now() + this.baseRunner.firstRunMs < deadline
+  }
+
+  private hasTimeForRequired(scheduler: Scheduler<Experiment>): boolean {
+    const hasTime = this.hasTime(scheduler)
+    this.isCutShort ||= !hasTime && (scheduler.limit ?? 'time') === 'time'
+    return hasTime
   }
 
   /** Returns why the service rejects a variant, if it does. Only the first call for a variant makes a reference run. */
@@ -226,8 +237,8 @@ export class SweepVariants {
         for (const [part, reason] of Object.entries(mix.inapplicable)) rejections.set(part, reason)
         if (mix.mixed !== undefined) yield mix.mixed
       }
-      if (!mayContinue()) return
       if (partsOfVariant(mix?.mixed ?? '').includes(name) || !baseRunner.workload.variants!.workload(name)) continue
+      if (!mayContinue()) return
       const reason = await why(name)
       if (reason === undefined) yield name
       else if (isRejection(reason)) this.drop({ [name]: reason })
