@@ -26,6 +26,8 @@ export class Announcer {
   /** The indices of the announced trials. */
   private readonly announced = new Set<number>()
   private hasToldWhy = false
+  /** The index of the trial whose verdict is told, until its cause is known. */
+  private unexplained: number | undefined
 
   constructor(request: CampaignRequest, output: CampaignOutput, signal: AbortSignal | undefined) {
     this.request = request
@@ -33,15 +35,21 @@ export class Announcer {
     this.signal = signal
   }
 
+  get seeksCause(): boolean {
+    return this.unexplained !== undefined
+  }
+
   found(summary: TrialSummary): void {
     if (summary.failure === undefined) return
     this.tellVerdict(summary)
+    this.unexplained = undefined
     this.tellWhyGoingOn(summary)
   }
 
   tellVerdict(summary: TrialSummary): void {
     const { failure } = summary
     if (failure === undefined) return
+    this.unexplained = summary.index
     const { workload, home } = this.definitionOf(failure)
     const isBySeed = this.request.announcesSeeds === true
     const command = isBySeed ? undefined : shortCommand(failure, home)
@@ -92,6 +100,7 @@ export class Announcer {
 
   finished({ index, seed, failure, isRepeated, unexplained }: TrialSummary): void {
     this.waiting.delete(index)
+    if (this.unexplained === index) this.unexplained = undefined
     if (unexplained !== undefined && isRepeated !== true)
       this.output.warn(`warning: seed ${seed} has failed, but a further run with it did not finish: ${unexplained.why}`)
     if (this.announced.delete(index) && failure !== undefined && isRepeated === true)

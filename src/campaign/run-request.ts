@@ -70,11 +70,18 @@ function tryPlan(baseSeed: string, options: GenerateOptions, workload: Workload)
   }
 }
 
-export function runRequest(...given: Parameters<typeof runToEnd>): Promise<CampaignOutcome> {
-  const [{ workloads }, record] = given
+export function runRequest(
+  request: CampaignRequest,
+  record: CampaignRecord,
+  output: CampaignOutput,
+  execution: Execution,
+): Promise<CampaignOutcome> {
+  const announcer = new Announcer(request, output, execution.signal)
+  const showProgress = (): void =>
+    announcer.seeksCause ? output.progress('looking for the cause of a failure') : record.printProgress()
   // A sweep of real processes has lines of its own.
-  const endHeartbeat = workloads.every(hasPlans) ? startHeartbeat(() => record.printProgress()) : undefined
-  return runToEnd(...given).finally(endHeartbeat)
+  const endHeartbeat = request.workloads.every(hasPlans) ? startHeartbeat(showProgress) : undefined
+  return runToEnd(request, record, output, execution, announcer).finally(endHeartbeat)
 }
 
 async function runToEnd(
@@ -82,6 +89,7 @@ async function runToEnd(
   record: CampaignRecord,
   output: CampaignOutput,
   execution: Execution,
+  announcer: Announcer,
 ): Promise<CampaignOutcome> {
   const { signal, replayMs = 0 } = execution
   const { workloads, timeMs, maxFailures, shard, stored, saveCorpus } = request
@@ -105,7 +113,6 @@ async function runToEnd(
   const leftMs = timeMs === 0 ? 0 : Math.max(1, timeMs - replayMs - (stored?.elapsedMs ?? 0))
   // The workers of a fleet have clocks of their own, and outlive the process that has started the campaign.
   const limit = leftMs > 0 && execution.executor === undefined && { shrinksUntil: Date.now() + leftMs }
-  const announcer = new Announcer(request, output, signal)
   if (hasTrials || swept.length === 0)
     subjects.push(
       simulatedSubject({ ...request, trials, workloads: planned }, record, announcer, {

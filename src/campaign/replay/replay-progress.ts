@@ -12,6 +12,15 @@ import type { CampaignOutput } from '../subjects/core/output.ts'
 /** A shorter replay prints only its result. */
 const QUIET_MS = 3_000
 
+/** The plan of a service's seed needs the baseline. @returns a function that ends the progress */
+export function showBaseline(output: CampaignOutput): () => void {
+  const began = performance.now()
+  return startHeartbeat(virtualUs => {
+    if (virtualUs !== undefined && performance.now() - began >= QUIET_MS)
+      output.progress(`replaying seed: its baseline is at ${timeSpan(usToMs(virtualUs))} of virtual time`)
+  })
+}
+
 export class ReplayProgress {
   readonly end: () => void
   private readonly began = performance.now()

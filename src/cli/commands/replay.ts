@@ -10,6 +10,7 @@ import { unusedByFaults, withoutIsolation } from '../../campaign/request/unused-
 import { isPin } from '../../replay/replay-pin.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import { findTarget, type ReplayTarget } from '../../campaign/replay/find-target.ts'
+import { showBaseline } from '../../campaign/replay/replay-progress.ts'
 import { findOrigin } from '../../replay/run-store/find-seed.ts'
 import { LATEST } from '../../stored/run-folders/stored-runs.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
@@ -94,7 +95,8 @@ export function defineReplay(command: Command): void {
         return runInTest(ofTest, { isExact: flags.exact === true, inspectBrk: flags.inspectBrk }, output)
       }
       const named = await (isGenerated ? findGenerated : findRun)(input, flags, output)
-      const target = await findTarget(named, text => output.warn(text))
+      const endProgress = showBaseline(output)
+      const target = await findTarget(named, text => output.warn(text)).finally(endProgress)
       checkFlags(command, output, unusedBy(target, named, flags))
       // A generated plan already has its fixes.
       return showReplay(target, named, isGenerated ? { ...flags, fix: [] } : flags, output)

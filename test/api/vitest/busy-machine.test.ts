@@ -140,6 +140,12 @@ it('a failure is printed, and counts, although the search for its cause ends the
   expect(readFileSync(join(cwd, 'stories'), 'utf8')).toBe('.')
 })
 
+it('a long search for the cause shows its progress, after the verdict', LONG, async () => {
+  const cwd = inEachStory('Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12_000); process.exit(3)')
+  const { stderr } = await trialInNewProcess(cwd, ...RUN)
+  expect(stderr).toMatch(/^found duplicate-id[^]*^looking for the cause of a failure$/m)
+})
+
 it('an error in the explanation changes the verdict neither of a campaign nor of a replay', LONG, async () => {
   const cwd = inEachStory("defineService({ name: 'unusable' })")
   const ran = await trialInNewProcess(cwd, ...RUN)
@@ -148,4 +154,27 @@ it('an error in the explanation changes the verdict neither of a campaign nor of
   const replayed = await trialInNewProcess(cwd, 'replay', /replay (\S+)/.exec(ran.stdout.split('  replay ')[1]!)![1]!)
   expect(replayed.stderr).toContain('the failure has no story and no report')
   expect([replayed.code, replayed.stdout]).toEqual([1, expect.stringMatching(/FAIL duplicate-id/)])
+})
+
+it.each([
+  ['adds threads while processors are idle', 1, true],
+  ['keeps to one thread on 64 busy processors', 0, false],
+])('a campaign %s', LONG, async (_, idle, grows) => {
+  const machine = `import os from 'node:os'
+    import { syncBuiltinESMExports } from 'node:module'
+    os.availableParallelism = () => 64
+    os.cpus = () => Array(64).fill({ times: { user: 1, idle: ${idle} * performance.now() } })
+    os.freemem = () => 2 ** 36
+    process.cpuUsage = () => ({ user: 1_000 * performance.now(), system: 0 })
+    syncBuiltinESMExports()
+    process.env.TMPDIR = process.cwd()
+    let started = 0
+    process.on('worker', () => started++)
+    const stop = new AbortController()
+    process.once('worker', () => setTimeout(() => stop.abort(), 2_000))
+    await runTrials({ ...SMALL, workload: 'produce-consume', seeds: 35, signal: stop.signal }).catch(() => {})
+    console.log(started)`
+  const { stdout, stderr } = await runSuite(suiteProject(machine))
+  expect(stdout, stderr).toMatch(/^\d+\n$/)
+  expect(Number(stdout) > 1).toBe(grows)
 })
