@@ -3,7 +3,7 @@
  * that changed a partition, group, table or endpoint that it uses, and the faults that hit one of these.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import { databaseOn } from '../../src/base/names/database-titles.ts'
+import { databaseOn } from '../../src/config/databases.ts'
 import { hostOf } from '../../src/base/names/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Operation } from '../../src/history/operation.ts'

@@ -1,5 +1,5 @@
 /** Finds the request and the response of a step of the story: their messages in the diagram, and their text. */
-import { databaseOn } from '../../src/base/names/database-titles.ts'
+import { databaseOn } from '../../src/config/databases.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { requestEventOf } from '../chain/step-causes.ts'

@@ -1,4 +1,5 @@
 /** A place at which a fault can be injected: before a request of a service arrives, or before its response does. */
+import type { DatabaseName } from './databases.ts'
 import { looksGenerated } from '../base/secrets/credentials.ts'
 import { draw32 } from '../base/random.ts'
 import type { Micros, Millis } from '../base/time.ts'
@@ -14,7 +15,7 @@ export interface InjectionPoint {
    */
   readonly kind: 'fetch' | 'read' | 'write' | 'commit' | 'start'
   /** `database`: `context.transaction` and `context.sql` of a workload. */
-  readonly protocol: 'kafka' | 'http' | 'postgres' | 'mysql' | 'mongodb' | 'redis' | 'sqlite' | 'database'
+  readonly protocol: 'kafka' | 'http' | DatabaseName | 'sqlite' | 'database'
   /** Only of a workload with several clients: points of another client, at each of which the sweep ends a pause here. */
   readonly untils?: readonly string[]
   /** Only of a workload's client, or of a module that performs generated operations. */

@@ -3,6 +3,7 @@
  * fields, on files or on the results of the user's functions is checked in `src/service`.
  */
 import * as z from 'zod/mini'
+import { DATABASE_NAMES } from '../config/databases.ts'
 import { USUAL_DAMAGE } from '../../checkers/exemptions.ts'
 import { WRONG_STATE } from '../../checkers/sinks.ts'
 import { isFields } from '../base/kinds.ts'
@@ -61,7 +62,7 @@ function isLocale(tag: string): boolean {
 
 const ENV =
   "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }; set any that it takes from process.env"
-const PROTOCOLS = ['kafka', 'postgres', 'mysql', 'mongodb', 'redis', 'http'] as const
+const PROTOCOLS = ['kafka', ...DATABASE_NAMES, 'http'] as const
 const isPort = (key: string): boolean => Number.isInteger(Number(key)) && Number(key) >= 1 && Number(key) <= 65_535
 const READY = "a text or a pattern that a line of its output has, such as 'Started'"
 const DATABASE = "a name of letters, digits, _ and -, or { name: 'orders', migrations }"

@@ -3,6 +3,7 @@
  * service's side effects. It sets a role only if that is beyond doubt, and otherwise leaves it to the user.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { STORE_NAMES, STORES } from '../service/definition/stores.ts'
 import type { SinkRole } from '../../checkers/sinks.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import { hostOf, isSameSink, parseSink, sinkName } from '../base/names/sink-name.ts'
@@ -152,7 +153,8 @@ function entryOf(sink: string): string {
 /** Returns the topics, tables and collections that the service may write. */
 function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads: readonly string[]) {
   const { postgres, sqlite, stores = {}, written } = draft
-  const databases = [postgres, sqlite, stores.mysql, stores.mongodb].filter(database => database !== undefined)
+  const withTables = STORE_NAMES.filter(name => STORES[name].holds !== 'keys').map(name => stores[name])
+  const databases = [postgres, sqlite, ...withTables].filter(database => database !== undefined)
   const paths = databases.flatMap(({ migrations }) => migrations).filter(one => typeof one === 'string')
   const migrations = project.files.filter(file => paths.some(path => isBelow(path, file)))
   const scripts = migrations.filter(file => file.endsWith('.sql')).map(file => project.text(file) ?? '')

@@ -3,7 +3,7 @@
  * wording of the error, but on whether a failed connection, a rejected request or a fault preceded it.
  */
 import { type CauseCode, causeOf } from '../../../checkers/catalogue/mistakes.ts'
-import { databaseOn } from '../../../src/base/names/database-titles.ts'
+import { databaseOn } from '../../../src/config/databases.ts'
 import type { InjectedErrorName } from '../../../src/simulator/api/injected-errors.ts'
 import { COMMIT_REQUEST, sendRequest } from '../../../src/simulator/api/observations/service.ts'
 import { hasName } from '../../trace/timeline/causes.ts'

@@ -4,7 +4,7 @@
  */
 import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
-import { databaseOn } from '../../../src/base/names/database-titles.ts'
+import { databaseOn } from '../../../src/config/databases.ts'
 import { duration } from '../../../src/base/text/words.ts'
 import { COMMIT_REQUEST } from '../../../src/simulator/api/observations/service.ts'
 import { attemptText } from '../../story/service/attempts.ts'

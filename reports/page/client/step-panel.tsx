@@ -1,5 +1,5 @@
 /** The tab of the selected step: its line of code, its request and response, and its causes. */
-import { DATABASE_TITLES } from '../../../src/base/names/database-titles.ts'
+import { DATABASES } from '../../../src/config/databases.ts'
 import { type FrameLine, frameOf, placeOf } from '../code-frame.ts'
 import { firstAtLeast } from '../search-sorted.ts'
 import { shownTime } from '../shown-time.ts'
@@ -136,7 +136,7 @@ function Exchange({ state, bodies }: Props) {
   if (contents === undefined && shownMessages.length === 0) return null
   const messages = shownMessages.map(message => {
     // The text of a statement says more than the bytes of the database's protocol.
-    const isOfDatabase = Object.values(DATABASE_TITLES).some(title => messageName(run, message).startsWith(title))
+    const isOfDatabase = Object.values(DATABASES).some(({ title }) => messageName(run, message).startsWith(title))
     const body = contents && isOfDatabase ? '' : bodies.textOf(message, () => state.change({}))
     return (
       <div class="message" key={message} data-message={message}>

@@ -1,5 +1,5 @@
 /** The messages of a run, in columns. */
-import { databaseOn } from '../../../src/base/names/database-titles.ts'
+import { databaseOn } from '../../../src/config/databases.ts'
 import { apiName } from '../../../src/kafka/protocol/api-keys.ts'
 import type { TraceEvent } from '../../../src/simulator/trace/columnar-trace.ts'
 import { Column } from './column.ts'

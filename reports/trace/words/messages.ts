@@ -1,6 +1,6 @@
 /** Requests and responses in words, each with what it carries. */
 import { CHUNK, type Chunk, type Frame } from '../../../src/simulator/api/network.ts'
-import { databaseOn } from '../../../src/base/names/database-titles.ts'
+import { databaseOn } from '../../../src/config/databases.ts'
 import { ApiKey, apiName } from '../../../src/kafka/protocol/api-keys.ts'
 import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import type {

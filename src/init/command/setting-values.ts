@@ -3,6 +3,7 @@
  * The values contain placeholders such as `{kafka}`, `{postgres.host}` or `{port}`, which a trial fills in with the
  * addresses of its servers and with a separate port for each instance.
  */
+import { databasePatterns, DATABASES } from '../../config/databases.ts'
 import type { PortProtocol } from '../../service/definition/definition.ts'
 import { isBrokerWithHttp } from '../system/addresses.ts'
 import { withoutUserAndQuery } from '../written-values.ts'
@@ -25,20 +26,16 @@ const firstOf = <T>(table: ByPattern<T>, text: string): T | undefined =>
   table.find(([pattern]) => pattern.test(text))?.[1]
 
 const BY_NAME: ByPattern<System> = [
-  [/POSTGRES|(?:^|_)PG/, 'postgres'],
-  [/MYSQL|MARIA/, 'mysql'],
-  [/MONGO/, 'mongodb'],
-  [/REDIS(?!COVER|TRIB)|VALKEY/, 'redis'],
+  ...databasePatterns(({ inVariables }) => inVariables),
   [
     /^(?!.*(?:ZOOKEEPER|_UI_|CONNECT_|REST_|MQTT|AMQP|RABBIT|CELERY|LISTENER)).*(?:KAFKA|REDPANDA|BROKER|BOOTSTRAP)/,
     'kafka',
   ],
 ]
 const BY_ADDRESS: ByPattern<System> = [
-  [/^(?:\w+:)?postgres[\w+]*:\/\/|\bdbname=|:543\d\b/, 'postgres'],
-  [/^(?:\w+:)?(?:mysql|mariadb)[\w+]*:\/\/|@tcp\(|:3306\b/, 'mysql'],
-  [/^mongodb[\w+]*:\/\/|:27017\b/, 'mongodb'],
-  [/^rediss?:\/\/|:6379\b/, 'redis'],
+  [/\bdbname=|:543\d\b/, 'postgres'],
+  ...databasePatterns(({ products, port }) => new RegExp(`^(?:\\w+:)?(?:${products.join('|')})[\\w+]*://|:${port}\\b`)),
+  [/@tcp\(/, 'mysql'],
   [/^(?!http).*:\d?909[2-9]\b/, 'kafka'],
 ]
 const SQL = /(?:^|(?<!SENTRY)_)(?:DB|DATABASE|DATASOURCE|SQL|SQLALCHEMY|DSN)(?:_|$)|^DB(?:HOST|PORT|USER|PASS|NAME)/
@@ -93,7 +90,9 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
   if (/^https?:\/\//.test(known)) return /ORIGIN/.test(name) ? undefined : withoutUserAndQuery(known)
   if (/^(?:sqlite|jdbc:h2|jdbc:sqlite|file):?/.test(known) && !databases.includes('postgres')) return undefined
   const system =
-    systemAt(known) ?? firstOf(BY_NAME, name) ?? (SQL.test(name) ? databases.find(one => one !== 'redis') : undefined)
+    systemAt(known) ??
+    firstOf(BY_NAME, name) ??
+    (SQL.test(name) ? databases.find(one => DATABASES[one].holds !== 'keys') : undefined)
   const part =
     systemAt(known) !== undefined && /:\/\/|dbname=|@tcp/.test(known)
       ? 'url'
@@ -118,7 +117,7 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
   }
   if (part === 'url') return systemAt(known) === undefined ? `{${system}}` : withoutLogin(known, system)
   if (part === 'host' || part === 'address') return address
-  if (system === 'redis' || system === 'mongodb') return part === 'user' || part === 'password' ? '' : undefined
+  if (DATABASES[system].holds !== 'tables') return part === 'user' || part === 'password' ? '' : undefined
   return part === 'tls' ? 'disable' : `{${system}.${part}}`
 }
 

@@ -2,6 +2,7 @@
  * Works out from a program's files what it needs in order to run in a trial: environment variables, flags, databases,
  * and servers at the addresses that are hard-coded in it. `trial init` builds its first draft config from the result.
  */
+import { ANY_DATABASE, DATABASE_NAMES, DATABASES, isDatabaseName } from '../../config/databases.ts'
 import { fileValue, guessedValue, TLS } from '../learners/variable-values.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { dataSourceOf } from '../parsers/prisma.ts'
@@ -33,15 +34,6 @@ export interface Surroundings {
   readonly written: WrittenValues
 }
 
-const DRIVERS: readonly (readonly [Database, RegExp])[] = [
-  [
-    'postgres',
-    /psycopg|asyncpg|pg8000|postgresql|\/pgx|lib\/pq|driver\/postgres|pgdriver|go-pg\/|^(?:pg|postgres|pg-promise)$/,
-  ],
-  ['mysql', /mysql|mariadb/i],
-  ['mongodb', /pymongo|\bmotor\b|beanie|mongoengine|mongodb|mongo-driver|mongoose/],
-  ['redis', /^(?:aio|io)?redis(?:$|\.)|go-redis|redigo|data-redis|jedis|lettuce|redisson/],
-]
 /** With these packages, Django reads `DATABASE_URL` although the source does not name it. */
 const READS_DATABASE_URL = /^(?:dj_database_url|environ)$/
 /** By dependency, the variables that switch off an integration which a trial lacks and a service can do without. */
@@ -55,30 +47,27 @@ const SWITCHED_OFF: readonly (readonly [RegExp, Readonly<Record<string, string>>
 const NAMES = /TOPIC|GROUP|COLLECTION|TABLE|(?:DB|DATABASE)(?:_NAME)?$/
 const CONFIG_FILE = /^(?:--config|(?:\w+_)?CONFIG_(?:PATH|FILE))$/
 const ADDRESS = /(?<![\w.:$-])([a-z][\w.-]*|127\.0\.0\.1|\d+\.\d+\.\d+\.\d+):(\d{4,5})\b/gi
-const USUAL_PORTS: Readonly<Record<System, number>> = {
-  kafka: 9092,
-  postgres: 5432,
-  mysql: 3306,
-  mongodb: 27_017,
-  redis: 6379,
-}
+const SYSTEM_IN_VALUE = new RegExp(`\\{(kafka|${ANY_DATABASE})(?:\\.(?:host|jdbc|database))?\\}|=(postgres)|\\((mysql)`)
+
+const usualPortOf = (system: System): number => (system === 'kafka' ? 9092 : DATABASES[system].port)
 
 export const isLoopback = (host: string): boolean => /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host)
 
 const dataSourcesOf = ({ project, folder }: FoundCommand) =>
   filesIn(project, folder, /\.prisma$/).map(file => dataSourceOf(project, file))
 
-const isSql = (server: string | undefined): boolean => server === 'postgres' || server === 'mysql'
+const holdsOf = (server = '') => (isDatabaseName(server) ? DATABASES[server].holds : undefined)
+const isSql = (server: string | undefined): boolean => holdsOf(server) === 'tables'
 
 const databasesNamedBy = (names: readonly string[]): readonly Database[] =>
-  DRIVERS.flatMap(([database, pattern]) => (names.some(name => pattern.test(name)) ? database : []))
+  DATABASE_NAMES.filter(database => names.some(name => DATABASES[database].drivers.test(name)))
 
 /** Returns whether a program has SQL settings but names no driver in its source, so that a library must load one. */
 function lacksSqlDriver(drivers: readonly Database[], servers: readonly (string | undefined)[]): boolean {
   if (drivers.some(isSql)) return false
-  // A setting such as `DB_HOST` is for MongoDB, unless MongoDB has a setting of its own.
-  const isOfMongo = drivers.includes('mongodb') && !servers.includes('mongodb')
-  return servers.some(isSql) || (servers.includes('database') && !isOfMongo)
+  // A setting such as `DB_HOST` is for a store of documents, unless that has a setting of its own.
+  const isOfDocuments = drivers.some(one => holdsOf(one) === 'documents' && !servers.includes(one))
+  return servers.some(isSql) || (servers.includes('database') && !isOfDocuments)
 }
 
 /** @param variables the program's variables, with the values that they have in the project */
@@ -134,8 +123,7 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
   for (const setting of settings) {
     const { name, file, fallback, isRequired } = setting
     const server = serverValue(setting, knownOf(name), { databases, names, takesList })
-    const system = /\{(kafka|postgres|mysql|mongodb|redis)(?:\.(?:host|jdbc|database))?\}|=(postgres)|\((mysql)/
-      .exec(server ?? '')
+    const system = SYSTEM_IN_VALUE.exec(server ?? '')
       ?.slice(1)
       .find(Boolean)
     if (system !== undefined && !/^\{\w+\.database/.test(server!)) leading.push({ system, file })
@@ -165,7 +153,7 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
   const usual = (system: System): FixedAddress => ({
     system,
     host: 'localhost',
-    port: USUAL_PORTS[system],
+    port: usualPortOf(system),
     file: found.main,
   })
   const pairs = [...withServedPort(values, found.command)]
@@ -235,7 +223,7 @@ function addressesIn(
     const bare = [...text.matchAll(/\b[a-z+\d]+:\/\/(?:[^\s"'@/]*@)?(localhost|127\.0\.0\.1)(?=[/"'])/g)].flatMap(
       ([url, host]) => {
         const system = systemAt(url)
-        return system === undefined ? [] : { system, host: host!, port: USUAL_PORTS[system] }
+        return system === undefined ? [] : { system, host: host!, port: usualPortOf(system) }
       },
     )
     return [...whole, ...parted, ...bare].flatMap(({ system, host, port }) =>

@@ -3,6 +3,7 @@
  * `trial init` adds non-standard ports to the config's `ports`, so that the right server answers there.
  */
 import type { PortProtocol } from '../../service/definition/definition.ts'
+import { protocolOf as detectedProtocolOf } from '../../service/hosting/process/network/detect-protocol.ts'
 import { isKafkaPort, isPostgresPort, OTHER_PROTOCOLS } from '../../service/hosting/routes.ts'
 import { isStoreName, storeAt } from '../../service/definition/stores.ts'
 import type { WatchedConnection } from '../../service/hosting/watch.ts'
@@ -12,8 +13,6 @@ import type { Draft, Learner, Observed } from '../draft.ts'
 const POSTGRES_CODES: ReadonlySet<number> = new Set([196_608, 80_877_103, 80_877_104])
 /** All API keys and API versions of Kafka are below this number. */
 const MAX_KAFKA_KEY = 100
-/** The opcodes of MongoDB's OP_QUERY and OP_MSG. */
-const MONGO_CODES: ReadonlySet<number> = new Set([2004, 2013])
 
 /**
  * Returns a `PortProtocol`, the name of a system that a trial does not have, or undefined if the protocol is unknown.
@@ -29,10 +28,10 @@ export function protocolOf({ port, greeting }: WatchedConnection): string | unde
   const text = bytes.toString('latin1')
   if (text.startsWith('PRI * HTTP/2')) return 'gRPC'
   if (/^[A-Z]{3,7} (?:\/|\*|http)/.test(text)) return 'http'
-  if (/^\*\d+\r\n/.test(text)) return 'redis'
   if (text.startsWith('AMQP')) return 'RabbitMQ'
   if (POSTGRES_CODES.has(bytes.readInt32BE(4))) return 'postgres'
-  if (bytes.readInt32LE(0) === greeting.length && MONGO_CODES.has(bytes.readInt32LE(12))) return 'mongodb'
+  const detected = detectedProtocolOf(bytes) ?? ''
+  if (isStoreName(detected)) return detected
   return bytes[0] === 0 && [4, 6].every(at => bytes.readUInt16BE(at) < MAX_KAFKA_KEY) ? 'kafka' : usual
 }
 

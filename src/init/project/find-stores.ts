@@ -2,7 +2,7 @@
  * Detects from the source code whether a Node.js service uses Redis, MongoDB or MySQL. It also chooses the values with
  * which `trial init` points the service's environment variables at the trial's servers.
  */
-import { STORE_NAMES, type StoreName, STORES } from '../../service/definition/stores.ts'
+import { STORE_NAMES, type StoreName, STORES, storeUrl } from '../../service/definition/stores.ts'
 import { namesDialect, usesPostgres } from './find-database.ts'
 import { loadedDrivers } from './loaded-drivers.ts'
 import { directivesAmong, directivesIn } from '../parsers/redis-settings.ts'
@@ -11,44 +11,26 @@ import { startLinesOf } from '../parsers/start-lines.ts'
 import { codeOf, type FoundService, usesTransport } from './survey.ts'
 import type { VariableUses } from './variable-uses.ts'
 
-/** Matches the clients of each store, and the packages that load such a client. */
-const STORE_PACKAGES: Readonly<Record<StoreName, RegExp>> = {
-  redis:
-    /^(?:ioredis|iovalkey|redis|@redis\/client|bull|bullmq|bee-queue|redlock|@keyv\/(?:redis|valkey)|@nestjs\/bull(?:mq)?|(?:@[\w-]+\/)?(?:nestjs-|cache-manager-)?(?:io)?redis(?:-store|-yet)?|@[\w-]+\/nestjs-(?:io)?redis)$/,
-  mongodb: /^(?:mongodb|mongoose|monk|@nestjs\/mongoose|@typegoose\/typegoose|@mikro-orm\/mongodb|@fastify\/mongodb)$/,
-  mysql:
-    /^(?:mysql2?|mariadb|promise-mysql|@mikro-orm\/(?:mysql|mariadb)|@prisma\/adapter-mariadb|@fastify\/mysql|drizzle-orm\/mysql2)(?:\/promise(?:\.js)?)?$/,
-}
-
 export function storesIn(service: FoundService, files: readonly string[]): readonly StoreName[] {
   const { sources } = service
   const imports = files.flatMap(file => sources.importsOf(file).filter(name => !sources.resolve(name, file)))
   const code = codeOf(service, files)
   // TypeORM, Sequelize, knex and NestJS name their store in an option.
-  const isNamed = {
-    redis: usesTransport(code, 'REDIS'),
-    mongodb: namesDialect(code, 'mongodb'),
-    mysql: namesDialect(code, 'mysql', 'mysql2', 'mariadb'),
+  const isNamed = (store: StoreName): boolean => {
+    const { dialects } = STORES[store]
+    return dialects === undefined ? usesTransport(code, store.toUpperCase()) : namesDialect(code, ...dialects)
   }
   // An ORM may take its dialect from a setting. Then the installed driver shows which database it uses.
   const drivers = usesPostgres(service, files) ? [] : loadedDrivers(service, files)
   return STORE_NAMES.filter(
     store =>
-      [...imports, ...(store === 'mysql' ? drivers : [])].some(name => STORE_PACKAGES[store].test(name)) ||
-      isNamed[store],
+      [...imports, ...(store === 'mysql' ? drivers : [])].some(name => STORES[store].nodePackages?.test(name)) ||
+      isNamed(store),
   )
 }
 
-const SCHEMES: Readonly<Record<StoreName, RegExp>> = {
-  redis: /^(?:redis|valkey)s?:\/\//,
-  mongodb: /^mongodb(?:\+srv)?:\/\//,
-  mysql: /^(?:mysql2?|mariadb):\/\//,
-}
-const NAMED: Readonly<Record<StoreName, RegExp>> = {
-  redis: /REDIS(?![A-Z]*(?:COVER|TRIB))|VALKEY/,
-  mongodb: /MONGO/,
-  mysql: /MYSQL|MARIA/,
-}
+const hasScheme = (text: string, store: StoreName): boolean =>
+  new RegExp(`^(?:${STORES[store].products.join('|')})[\\w+]*://`).test(text)
 const URL_NAME = /(?:URL|URI|DSN|CONN(?:ECTION)?(?:_?STR(?:ING)?)?)$/
 /** Variables for Redis Sentinel or a cluster are left alone, because a trial has a single server. */
 const MULTI_SERVER = /SENTINEL|CLUSTER/
@@ -70,17 +52,19 @@ export function storeValue(
   isOfDatabase: boolean,
 ): string | undefined {
   const name = variable.toUpperCase()
-  const byScheme = stores.find(one => SCHEMES[one].test(text))
+  const byScheme = stores.find(one => hasScheme(text, one))
   const store =
     byScheme ??
-    (text.includes('://') ? undefined : stores.find(one => NAMED[one].test(name) || (isOfDatabase && one !== 'redis')))
+    (text.includes('://')
+      ? undefined
+      : stores.find(one => STORES[one].inVariables.test(name) || (isOfDatabase && STORES[one].holds !== 'keys')))
   if (store === undefined || MULTI_SERVER.test(name)) return undefined
-  const { port, url } = STORES[store]
+  const { port, holds } = STORES[store]
   const isBare = /^[\w.-]+(?::\d+)?$/.test(text)
   if (byScheme !== undefined || (URL_NAME.test(name) && !isBare)) {
     // The program may append the name of its database.
     const end = /^[^/]+\/\/[^/?]+(\/?)$/.exec(text)?.[1] ?? (uses.isPrefix(variable) ? '' : undefined)
-    return store === 'redis' || end === undefined ? `{${store}}` : url.replace(/\/app$/, end)
+    return holds === 'keys' || end === undefined ? `{${store}}` : storeUrl(store).replace(/\/app$/, end)
   }
   if (/(?:HOST(?:NAME)?|SERVER|ADDR(?:ESS)?|ENDPOINT|URL|URI)$/.test(name))
     return /:\d+$/.test(text) ? `${store}:${port}` : store

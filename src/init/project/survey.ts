@@ -3,6 +3,7 @@
  * only gives hints: `init` then runs a program to see what it really does.
  */
 import { posix } from 'node:path'
+import { ANY_DATABASE } from '../../config/databases.ts'
 import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { type Entry, isStarted } from './find-entries.ts'
 import { findPrograms, type Program, readsTopics } from './find-programs.ts'
@@ -34,7 +35,7 @@ export interface FoundService {
 export const NATIVE_CLIENT = /^(?:@confluentinc\/kafka-javascript|node-rdkafka)$/
 const NEST = '@nestjs/microservices'
 /** A service must not be named like a server, because its name is also its host name. */
-const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|redis|mongodb|mysql|db|database|localhost)(?:-?\d+)?$/
+const SERVERS = new RegExp(`^(?:kafka|broker|redpanda|${ANY_DATABASE}|postgresql|db|database|localhost)(?:-?\\d+)?$`)
 
 /**
  * @param below only programs in this folder count

@@ -3,6 +3,7 @@
  * its own servers: Kafka, the schema registry and the databases.
  */
 import { posix } from 'node:path'
+import { DATABASE_NAMES, DATABASES } from '../../config/databases.ts'
 import type { ComposeService } from '../../formats/compose-services.ts'
 import { textIfKnown } from '../../formats/places.ts'
 import { folderOf } from '../command/found-command.ts'
@@ -32,10 +33,7 @@ export interface ComposeFile {
 const SERVERS: readonly (readonly [Server, readonly string[]])[] = [
   ['registry', ['registry', 'karapace']],
   ['kafka', ['kafka', 'redpanda', 'cp-server', 'confluent-local']],
-  ['postgres', ['postgres', 'postgis', 'timescale', 'pgvector', 'pgbouncer']],
-  ['mysql', ['mysql', 'mariadb']],
-  ['mongodb', ['mongo']],
-  ['redis', ['redis', 'valkey']],
+  ...DATABASE_NAMES.map(name => [name, DATABASES[name].images] as const),
 ]
 
 /** Returns `elasticsearch` for the image `docker.elastic.co/elasticsearch/elasticsearch:8.15.0`. */

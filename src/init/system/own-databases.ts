@@ -3,6 +3,7 @@
  * creates the tables of each database.
  */
 import { posix } from 'node:path'
+import { DATABASE_NAMES, DATABASES } from '../../config/databases.ts'
 import type { Database } from '../command/setting-values.ts'
 import { type Property, resolved } from '../command/settings.ts'
 import type { Surroundings } from '../command/surroundings.ts'
@@ -29,10 +30,9 @@ export interface UsedDatabase {
   otherTables(): readonly TableSource[]
 }
 
-/** The official images run the scripts in this folder at their first start, in the database of `FIRST_DATABASE`. */
+/** The official images run the scripts in this folder at their first start, in their `firstDatabase`. */
 const SCRIPTS = '/docker-entrypoint-initdb.d'
-const FIRST_DATABASE = { postgres: 'POSTGRES_DB', mysql: 'MYSQL_DATABASE', mongodb: 'MONGO_INITDB_DATABASE' }
-const STORES = Object.keys(FIRST_DATABASE) as readonly UsedDatabase['store'][]
+const STORES = DATABASE_NAMES.filter(name => name !== 'redis')
 
 export interface DatabaseEvidence {
   readonly member: Member
@@ -58,7 +58,7 @@ export function usedDatabase(
   const address = url === undefined ? undefined : addressIn(url)
   const target = reference?.target ?? (url === undefined ? undefined : containerAt('', url, containers))
   const variable = Object.keys(env).find(name => env[name] === `{${store}.database}`) ?? ''
-  const first = target?.values.get(FIRST_DATABASE[store])
+  const first = target?.values.get(DATABASES[store].firstDatabase ?? '')
   const name = address?.path || container?.values.get(variable) || first || ''
   const server = target?.name ?? (address && `${address.host}:${address.port}`)
   const scripts = target === undefined ? [] : scriptsOf(target, member)
@@ -70,7 +70,7 @@ export function usedDatabase(
     (isBelow(found.folder, file) || (scripts.length === 0 && !members.some(one => isBelow(one.found.folder, file))))
   const takesQuoted = scripts.length === 0 || found.folder === ''
   const { first: tables, others: otherTables } =
-    store === 'mongodb'
+    store !== 'postgres' && store !== 'mysql'
       ? NO_TABLE_SOURCES
       : tableSourcesOf(
           found,

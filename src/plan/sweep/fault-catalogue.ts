@@ -1,6 +1,9 @@
 /**
  * Lists the faults that a sweep injects systematically. Each fault selects the injection points (the instants before a
  * request or its response arrives) at which it can reveal something that it would not reveal elsewhere.
+ *
+ * A new fault needs its name and its entry here, its simulated form in experiment-faults.ts, and its procedure for real
+ * processes in src/trial/process/experiments/fault-procedures.ts. The type check asks for each of them.
  */
 import type { FaultFamily } from '../../nemesis/faults/define-fault.ts'
 import { type InjectionPoint, inProgram } from '../../config/injection-point.ts'
@@ -31,6 +34,12 @@ export const WORKLOAD_FAULTS: readonly ExperimentFault[] = SIMULATED_FAULTS.filt
 type Points = readonly InjectionPoint[]
 
 interface FaultEntry {
+  /** What happens, for the legend of a report. */
+  readonly meaning: string
+  /** The fault hits the broker of the request, and not the process that has sent it. */
+  readonly hitsBroker?: true
+  /** Its experiments follow those of all other faults. */
+  readonly runsLast?: true
   /** The family of simulated faults whose name in `--faults` also selects this fault. */
   readonly family?: FaultFamily
   /** The fault continues until the service gives up or a set time has passed. */
@@ -77,17 +86,31 @@ const CHANGING_APIS = [...ASSIGNMENT_APIS, 'JoinGroup', 'InitProducerId', 'AddPa
  */
 export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
   // Kills start at the last request and go backwards, since partly completed work is most likely there.
-  kill: { ofRecord: all => all.filter((one, at) => isBefore(one) || at === 0).reverse() },
+  kill: {
+    meaning: 'your process gets SIGKILL, and restarts',
+    ofRecord: all => all.filter((one, at) => isBefore(one) || at === 0).reverse(),
+  },
   cut: {
+    meaning: 'the connection is reset',
     family: 'network',
     ofRecord: all => all.filter(({ protocol }) => protocol !== 'sqlite' && protocol !== 'database'),
     ofStart: point => isAfter(point) || isAt(point, 'before', CHANGING_APIS),
   },
   // An instance that is paused after a fetch later processes records that another instance has taken over. If it is
   // paused before its first write, it holds no lock that would block the other instance.
-  pause: { isForFirstWrite: true, ofRecord: all => all.filter(one => isBefore(one) || one.kind === 'fetch') },
-  deploy: { family: 'deploy', ofRecord: all => all.filter(one => isBefore(one) && one.kind !== 'commit') },
+  pause: {
+    meaning: 'your process is paused until another has taken over',
+    isForFirstWrite: true,
+    ofRecord: all => all.filter(one => isBefore(one) || one.kind === 'fetch'),
+  },
+  deploy: {
+    meaning: 'your process gets SIGTERM, and a successor starts',
+    family: 'deploy',
+    ofRecord: all => all.filter(one => isBefore(one) && one.kind !== 'commit'),
+  },
   crash: {
+    meaning: 'the broker crashes',
+    hitsBroker: true,
     family: 'crash',
     // Acknowledged writes come first, while each broker still leads its own partitions.
     ofRecord: all => [
@@ -97,6 +120,7 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     ],
   },
   refuse: {
+    meaning: 'the server keeps responding with an error',
     family: 'dependency',
     isLasting: true,
     // The first write often marks the record as seen, and a service may mistake any error there for a duplicate.
@@ -108,6 +132,7 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     ofStart: point => isAt(point, 'before', ['FindCoordinator']),
   },
   delay: {
+    meaning: 'the response is late',
     family: 'network',
     isLasting: true,
     // Database responses are not delayed, because a pause already shows the effect of a slow statement.
@@ -119,16 +144,22 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     ofStart: point => isAt(point, 'after', [...ASSIGNMENT_APIS, 'OffsetFetch']),
   },
   'stall-replication': {
+    meaning: 'followers fetch nothing until a send has timed out',
+    hitsBroker: true,
     family: 'partition',
     isLasting: true,
     ofRecord: all => all.filter(one => isBefore(one) && isFirstOfItsKind(one) && one.acks === -1),
   },
   'move-leader': {
+    meaning: 'leaders and coordinators move',
+    hitsBroker: true,
+    runsLast: true,
     family: 'config',
     ofRecord: all => all.filter(one => one.kind === 'fetch' || (isBefore(one) && isAtBroker(one))),
     ofStart: point => isAt(point, 'before', POSITION_APIS),
   },
   isolate: {
+    meaning: 'your process is cut off from the servers',
     family: 'partition',
     isLasting: true,
     // Commits come first, because a write within a transaction is aborted when its client gives up.
@@ -136,6 +167,7 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
       all.filter(one => isClientEffect(one) && isAfter(one) && canIsolate(one) && one.acks !== 0).reverse(),
   },
   'skew-clock': {
+    meaning: 'the clock of your process is wrong',
     family: 'clock',
     ofRecord: all => all.filter(one => isClientEffect(one) && one.ofClient!.readsClock),
   },

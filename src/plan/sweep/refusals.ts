@@ -46,9 +46,8 @@ function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice 
       return kind === 'write' ? ['sql-error', 'write', 'disk-full'] : ['sql-error', 'statement', 'terminated']
     case 'sqlite':
       return ['sql-error', 'sqlite-write', 'SQLITE_FULL']
-    case 'redis':
-    case 'mongodb':
-    case 'mysql':
+    // Each store responds with its own code for these conditions.
+    default:
       if (endsTransaction === true) return ['store-error', 'store-commit', 'closed']
       return kind === 'write'
         ? ['store-error', 'store-write', 'read-only']

@@ -1,5 +1,6 @@
 /** Scenarios: experiments that a user writes, in code or on the command line. */
 import * as z from 'zod/mini'
+import { DATABASE_NAMES } from '../../config/databases.ts'
 import { count, fits, type Schema, text, wholeWithin } from '../../base/schema.ts'
 import { oneOf } from '../../base/setting-values.ts'
 import { shownValue } from '../../base/text/shown-value.ts'
@@ -10,7 +11,7 @@ import { type AimedFault, type Experiment, experimentText } from './experiment.t
 import {
   canIsolate,
   SIMULATED_FAULTS,
-  type ExperimentFault,
+  FAULT_CATALOGUE,
   SIMULATED_FAULT_NAMES,
   type FaultName,
   faultNamed,
@@ -22,7 +23,7 @@ import {
   responseProblem,
 } from '../../base/failure-response.ts'
 
-const DATABASES = ['postgres', 'mysql', 'mongodb', 'redis', 'sqlite', 'database'] as const
+const DATABASES = [...DATABASE_NAMES, 'sqlite', 'database'] as const
 
 /** A request, as the table of `trial run` names it. `database COMMIT` is a transaction of a workload's context. */
 export type RequestName =
@@ -33,7 +34,7 @@ export type RequestName =
 
 /** One fault of a scenario, with either `before` or `after`. It waits until the step before it has fired. */
 export interface ScenarioStep {
-  /** What happens. `broker-crash`, `stall-replication` and `move-leader` hit the broker of the request. */
+  /** What happens. A fault of a broker, such as `broker-crash`, hits the broker of the request. */
   readonly fault: FaultName
   /** The fault fires when your code has sent this request, and before it arrives. */
   readonly before?: RequestName
@@ -78,7 +79,6 @@ const FIELDS: Readonly<Record<keyof ScenarioStep, Schema>> = {
   // `responseProblem` says more exactly what is wrong.
   response: z.unknown(),
 }
-const OF_BROKERS: readonly ExperimentFault[] = ['crash', 'stall-replication', 'move-leader']
 const COMMITS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit', 'EndTxn']
 const EXAMPLE = "for example { after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' }"
 const UNTIL_EXAMPLE = "for example { fault: 'pause', before: 'EndTxn', until: 'after InitProducerId' }"
@@ -161,7 +161,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
   if ((before === undefined) === (after === undefined)) refuse('needs either `before` or `after`')
   const fault = faultNamed(oneOf<FaultName | 'crash'>('fault', step.fault, [...SIMULATED_FAULT_NAMES, 'crash']))
   const point = pointOfName(before === undefined ? `after ${after}` : `before ${before}`)
-  const hitsBroker = OF_BROKERS.includes(fault)
+  const { hitsBroker = false } = FAULT_CATALOGUE[fault]
   if (leaderOf === undefined ? partition !== undefined : !hitsBroker)
     refuse(
       leaderOf === undefined ? 'has `partition` without `leaderOf`' : `has \`leaderOf\`, but ${fault} hits no broker`,

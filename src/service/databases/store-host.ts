@@ -13,7 +13,7 @@ import { withoutSeeds } from '../definition/feeds/seeded-rows.ts'
 import { refusedSeed, type Seeds } from '../definition/feeds/seeds.ts'
 import { startOptions } from '../definition/programs.ts'
 import type { ByteTap, ServiceRuntime } from '../hosting/runtime.ts'
-import { storeAt, type StoreName, STORES, storesOf } from '../definition/stores.ts'
+import { storeAt, type StoreName, STORES, storesOf, storeUrl } from '../definition/stores.ts'
 import type { SideEffect } from '../side-effects.ts'
 import { ownMigrationsOfMysql } from './own-migrations.ts'
 import { type AfterMigrations, runMigrationProgram } from './migration-program.ts'
@@ -181,7 +181,7 @@ export class StoreHost {
       if ('sql' in migration) this.apply(migration)
       else {
         const { name, program } = migration
-        const args = [...(migration.args ?? []), ...(program === RUNNER ? [STORES[host].url] : [])]
+        const args = [...(migration.args ?? []), ...(program === RUNNER ? [storeUrl(host)] : [])]
         await runMigrationProgram(runtime, database, name, { ...options, entry: program, args, nowMs })
       }
     }

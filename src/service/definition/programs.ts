@@ -7,7 +7,7 @@ import { clientHost } from '../../../workloads/draft-parts.ts'
 import type { PortProtocol, ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { REGISTRY_URL } from '../hosting/registry/addresses.ts'
 import { ownDatabaseOf } from './own-databases.ts'
-import { isStoreName, STORES } from './stores.ts'
+import { isStoreName, STORES, storeUrl } from './stores.ts'
 
 /** The placeholder `{postgres}` becomes this URL, followed by the name of a database. */
 const POSTGRES_SERVER = 'postgres://postgres:postgres@postgres:5432'
@@ -111,7 +111,7 @@ export function startOptions(
         value
           .replaceAll('{kafka}', kafka)
           .replaceAll('{postgres}', `${POSTGRES_SERVER}/${ownDatabaseOf({ database })?.name ?? 'postgres'}`)
-          .replace(/\{(\w+)\}/g, (all, name: string) => (isStoreName(name) ? STORES[name].url : all))
+          .replace(/\{(\w+)\}/g, (all, name: string) => (isStoreName(name) ? storeUrl(name) : all))
           .replaceAll('{registry}', REGISTRY_URL),
       ]),
     ),

@@ -1,4 +1,5 @@
 /** Decides which simulated host answers when the service under test connects to a host name and port. */
+import { DATABASES } from '../../config/databases.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { HostNames } from '../definition/programs.ts'
 import type { Address } from './runtime.ts'
@@ -8,12 +9,11 @@ const LOCAL: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1', '0.
 const HOSTS = /^(?:broker|controller|client)-\d+$|^postgres$/
 /** Matches the ports that Kafka's documentation and common container images use, such as 9092 and 29092. */
 export const isKafkaPort = (port: number): boolean => /^[1-4]?909[2-4]$/.test(String(port))
-/** Matches 5432, and the usual ports of a second server on one machine, of PgBouncer and of Supabase. */
-export const isPostgresPort = (port: number): boolean => /^(?:[12]?543[2-9]|5432\d|6432|6543)$/.test(String(port))
-export const POSTGRES: Address = { host: 'postgres', port: 5432 }
+export const isPostgresPort = (port: number): boolean => DATABASES.postgres.usualPorts.test(String(port))
+export const POSTGRES: Address = { host: 'postgres', port: DATABASES.postgres.port }
 
 /** These well-known ports do not speak HTTP, so the simulation refuses a connection to an external host on them. */
-export const OTHER_PROTOCOLS = new Map([
+export const OTHER_PROTOCOLS = new Map<number, string>([
   [22, 'SSH'],
   [25, 'SMTP'],
   [465, 'SMTP'],
@@ -21,15 +21,12 @@ export const OTHER_PROTOCOLS = new Map([
   [1433, 'SQL Server'],
   [1521, 'Oracle'],
   [2181, 'ZooKeeper'],
-  [3306, 'MySQL'],
   [4222, 'NATS'],
-  [5432, 'PostgreSQL'],
   [5672, 'RabbitMQ'],
-  [6379, 'Redis'],
   [9042, 'Cassandra'],
   [9092, 'Kafka'],
   [11211, 'memcached'],
-  [27017, 'MongoDB'],
+  ...Object.values(DATABASES).map(({ port, title }) => [port, title] as const),
 ])
 
 interface Places {

@@ -3,6 +3,7 @@
  * migrate an empty database at once, which only happens in a first deployment. Only the start of the real process is
  * delayed, so the recording is not affected.
  */
+import { DATABASE_NAMES, DATABASES } from '../../config/databases.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { ServiceDefinition } from '../../service/definition/definition.ts'
 import { withOwnDatabase } from '../../service/definition/own-databases.ts'
@@ -32,9 +33,10 @@ export interface FirstInstance extends Pick<Instance, 'lastActivityAt' | 'exitCo
  * Hibernate may migrate in addition.
  */
 export function mayMigrate(definition: ServiceDefinition, isStartReadOnly = false): boolean {
-  const { postgres, mysql, mongodb, services = {} } = definition
-  if ((postgres ?? mysql ?? mongodb) === undefined) return false
-  const databases = [postgres, mysql, mongodb, ...withOwnDatabase(definition)]
+  const { services = {} } = definition
+  const servers = DATABASE_NAMES.flatMap(name => (DATABASES[name].holds === 'keys' ? [] : (definition[name] ?? [])))
+  if (servers.length === 0) return false
+  const databases = [...servers, ...withOwnDatabase(definition)]
   const isMigrated =
     databases.some(one => typeof one === 'object' && [one.migrations ?? []].flat().length > 0) ||
     [definition, ...Object.values(services)].some(({ setup }) => setup !== undefined)

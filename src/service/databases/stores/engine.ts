@@ -3,9 +3,11 @@
  * behind a simulated machine, and virtual time is paused while that server works on a request. For replays to work,
  * every byte that a client gets must depend on the trial's plan alone.
  *
- * A new store also needs its facts in src/service/definition/stores.ts, its field in definition.ts beside that and in
- * src/definition/service-schema.ts, and a line in store-engines.ts. For real processes, add it to databases.ts and
- * secrets/logins.ts in src/service/hosting/process. In test/e2e/stores, add a correct service and one with a mistake.
+ * A new store also needs its facts in src/config/databases.ts, a line in store-engines.ts, its field in
+ * src/service/definition/definition.ts and src/definition/service-schema.ts, and its query for checks in
+ * finished-trial.ts and user-check.ts of workloads/user/scripts. For real processes, add it to usual-variables.ts,
+ * secrets/logins.ts and network/detect-protocol.ts in src/service/hosting/process. In test/e2e/stores, add a correct
+ * service and one with a mistake.
  */
 import type { Millis } from '../../../base/time.ts'
 import type { StoreDefinition } from '../../definition/definition.ts'

@@ -15,7 +15,7 @@ import { ownDatabaseOf } from '../../definition/own-databases.ts'
 import { defaultVariables } from '../../definition/programs.ts'
 import { hasRegistry } from '../registry/addresses.ts'
 import type { Authority } from './certificates.ts'
-import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
+import { ANY_DATABASE, DATABASE_NAMES, type DatabaseName, DATABASES } from '../../../config/databases.ts'
 import { type BareHosts, NO_HOST, SECOND_LOOPBACK } from './network/bare-hosts.ts'
 import { usualPorts } from './network/usual-addresses.ts'
 import type { Routes } from './node-preload.ts'
@@ -52,7 +52,7 @@ export interface InstanceAddresses {
 /** This origin names the calls to `{http}` in verdicts and `responses`. It is never resolved or connected to. */
 export const HTTP_ORIGIN = 'http://outside'
 
-const ADDRESS_PART = /\{(kafka|postgres|mysql|mongodb|redis)\.(\w+)\}/g
+const ADDRESS_PART = new RegExp(`\\{(kafka|${ANY_DATABASE})\\.(\\w+)\\}`, 'g')
 const PRELOAD = pathToFileURL(join(PACKAGE, 'dist/src/service/hosting/process/node-preload.js'))
 
 export interface LaunchOptions {
@@ -194,15 +194,15 @@ function placeholders(addresses: InstanceAddresses, ownDatabase: string | undefi
   for (const [name, port] of Object.entries({ ...databases, kafka: brokers[0]!, http, proxy: http }))
     Object.assign(values, { [`${name}.host`]: LOOPBACK, [`${name}.port`]: port })
   for (const name of DATABASE_NAMES) {
-    const { user, password, database: shared } = DATABASES[name]
-    const database = name === 'redis' ? shared : (ownDatabase ?? shared)
+    const { user, password, holds, urlOptions, database: shared } = DATABASES[name]
+    const database = holds === 'keys' ? shared : (ownDatabase ?? shared)
     const place = `${at(databases[name])}/${database}`
     // PostgreSQL gets its option from PGSSLMODE instead, because some drivers refuse URL options that they do not know.
-    const query = name === 'mongodb' ? `?${URL_OPTIONS[name]}` : ''
+    const query = urlOptions === undefined || name === 'postgres' ? '' : `?${urlOptions}`
     const scheme = name === 'postgres' ? 'postgresql' : name
     values[name] = `${scheme}://${user === '' ? '' : `${user}:${password}@`}${place}${query}`
     // The JDBC URL disables TLS, because on a busy machine the driver would time out waiting for the refusal of TLS.
-    const ofJdbc = name === 'postgres' ? `?${URL_OPTIONS[name]}` : ''
+    const ofJdbc = urlOptions === undefined ? '' : `?${urlOptions}`
     if (user !== '') values[`${name}.jdbc`] = `jdbc:${scheme}://${place}${ofJdbc}`
     Object.assign(values, { [`${name}.user`]: user, [`${name}.password`]: password, [`${name}.database`]: database })
   }

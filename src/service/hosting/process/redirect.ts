@@ -10,7 +10,13 @@ import { isKafkaPort, isPostgresPort } from '../routes.ts'
 import type { Address } from '../runtime.ts'
 import { storeAt } from '../../definition/stores.ts'
 import type { PortProtocol } from '../../definition/definition.ts'
-import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
+import {
+  ANY_DATABASE,
+  DATABASE_NAMES,
+  type DatabaseName,
+  databasePatterns,
+  DATABASES,
+} from '../../../config/databases.ts'
 import type { Variables } from './usual-variables.ts'
 
 export type Target = 'kafka' | DatabaseName
@@ -24,17 +30,11 @@ const DROPPED_OPTION = /^[^=]*(?:ssl|tls|auth|user|password|host|port|replicaSet
 const HOST_NAME = /^(.*?)HOST(?:NAME)?$/i
 
 const SCHEMES: readonly (readonly [RegExp, Target])[] = [
-  [/^postgres/i, 'postgres'],
-  [/^(?:mysql|mariadb)/i, 'mysql'],
-  [/^mongodb/i, 'mongodb'],
-  [/^(?:redis|valkey)/i, 'redis'],
+  ...databasePatterns(({ products }) => new RegExp(`^(?:${products.join('|')})`, 'i')),
   [/^(?:kafka|plaintext|sasl_\w+|ssl)$/i, 'kafka'],
 ]
 const NAMES: readonly (readonly [RegExp, Target])[] = [
-  [/POSTGRES|(?:^|_)PG/i, 'postgres'],
-  [/MYSQL|MARIA/i, 'mysql'],
-  [/MONGO/i, 'mongodb'],
-  [/REDIS|VALKEY/i, 'redis'],
+  ...databasePatterns(({ inVariables }) => new RegExp(inVariables, 'i')),
   [/^(?!.*(?:REGISTRY|CONNECT_|ZOOKEEPER|_UI|REST)).*(?:KAFKA|BOOTSTRAP)/i, 'kafka'],
 ]
 /** The URL schemes of servers that a trial does not simulate. */
@@ -76,7 +76,9 @@ const HOW_TO_CONNECT = /^(?:no_proxy|PGSSLMODE)$/i
 /**
  * Matches the values of those default variables (see `usual-variables.ts`) that hold an address or path of the trial.
  */
-const ADDRESS = /\{(?:kafka|registry|proxy|port|postgres|mysql|mongodb|redis|disk|trust)(?:\.(?:host|port|jdbc|pem))?\}/
+const ADDRESS = new RegExp(
+  `\\{(?:kafka|registry|proxy|port|${ANY_DATABASE}|disk|trust)(?:\\.(?:host|port|jdbc|pem))?\\}`,
+)
 
 /**
  * Returns the variables of an `envFile` that may override the trial's defaults (`usual`), with the trial's addresses. A
@@ -117,7 +119,7 @@ export function targetAt(port: number, { ports }: Pick<RedirectOptions, 'ports'>
 const addressOf = (target: Target): string => `{${target}.host}:{${target}.port}`
 
 const pathTo = (database: DatabaseName, given: string, { hasOwnDatabase }: RedirectOptions): string =>
-  hasOwnDatabase === true && database !== 'redis' ? `/{${database}.database}` : given
+  hasOwnDatabase === true && DATABASES[database].holds !== 'keys' ? `/{${database}.database}` : given
 
 function redirectedAddress(name: string, value: string, options: RedirectOptions): string | undefined {
   const [, path, query] = GO_MYSQL.exec(value) ?? []
@@ -126,7 +128,7 @@ function redirectedAddress(name: string, value: string, options: RedirectOptions
   if (/(?:^|\s)host=/.test(value) && /(?:^|\s)(?:dbname|user)=/.test(value))
     return ['host', 'port', 'user', 'password']
       .map(part => `${part}={postgres.${part}}`)
-      .concat('dbname={postgres.database}', URL_OPTIONS.postgres!)
+      .concat('dbname={postgres.database}', DATABASES.postgres.urlOptions!)
       .join(' ')
   const [, port] = ADDRESSES.exec(value) ?? []
   if (port === undefined) return redirectedUrl(value, options)
@@ -150,7 +152,7 @@ function redirectedUrl(value: string, options: RedirectOptions): string | undefi
   const plain = scheme.replace(/\+srv$/i, '').replace(/^(redis|valkey)s$/i, '$1')
   const login = DATABASES[target].user === '' || prefix === 'jdbc:' ? '' : `{${target}.user}:{${target}.password}@`
   // Drivers behind SQLAlchemy get the options as arguments, and asyncpg has no `sslmode`.
-  const needed = target === 'postgres' && plain.includes('+') ? undefined : URL_OPTIONS[target]
+  const needed = target === 'postgres' && plain.includes('+') ? undefined : DATABASES[target].urlOptions
   const database = pathTo(target, path!, options) || (needed ? '/' : '')
   return `${prefix}${plain}://${login}${addressOf(target)}${database}${queryOf(query, needed)}`
 }

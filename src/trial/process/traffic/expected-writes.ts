@@ -3,6 +3,7 @@
  * records that were fed without faults). The prediction only decides how long the run waits. The verdict comes from the
  * check at the end of the run.
  */
+import { isDatabaseName } from '../../../config/databases.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import type { RecordTracker, TrackedMessage } from './record-tracker.ts'
@@ -28,7 +29,7 @@ const completedWrites = (messages: readonly TrackedMessage[]): readonly string[]
   )
 
 /** Whether an injection point, such as `after postgres INSERT bills`, is at a database. */
-const isDatabaseWrite = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
+const isDatabaseWrite = (name: string): boolean => isDatabaseName(name.split(' ')[1] ?? '')
 
 /** Compares the writes for a record with those for the baseline records, whose writes may still be arriving. */
 export class ExpectedWrites {

@@ -7,7 +7,7 @@ import { usersOf } from '../../../../backend/processes/process-table.ts'
 import { knowsPeers, peerOf } from '../../../../backend/processes/socket-peers.ts'
 import type { RefusedUser } from '../../../../plan/sweep/sweep.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
-import { DATABASE_NAMES, DATABASES } from '../databases.ts'
+import { DATABASE_NAMES, DATABASES } from '../../../../config/databases.ts'
 import { reset } from '../relay.ts'
 
 /** Root is admitted, because it can read the servers' folders anyway, and is the default user of a container. */

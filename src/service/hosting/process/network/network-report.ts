@@ -8,7 +8,7 @@ import type { ServiceDefinition } from '../../../definition/definition.ts'
 import { addressText, passThroughOf } from '../../../definition/isolation.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { Connections } from '../contract.ts'
-import { DATABASE_NAMES, type DatabaseName, DATABASES } from '../databases.ts'
+import { DATABASE_NAMES, type DatabaseName, DATABASES } from '../../../../config/databases.ts'
 
 export function networkReport(
   kind: NetworkKind,

@@ -11,7 +11,7 @@ import type { Program } from '../../../definition/programs.ts'
 import { REGISTRY_URL } from '../../registry/addresses.ts'
 import type { Address } from '../../runtime.ts'
 import type { Authority } from '../certificates.ts'
-import { DATABASE_NAMES, type DatabaseName } from '../databases.ts'
+import { DATABASE_NAMES, type DatabaseName } from '../../../../config/databases.ts'
 import { HTTP_ORIGIN, type InstanceAddresses } from '../launch.ts'
 import type { Destination, RealProcess } from '../real-process.ts'
 

@@ -6,7 +6,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { BROKER_PORT } from '../../../../config/cluster.ts'
 import { MAX_PORT } from '../../../definition/isolation.ts'
-import { DATABASE_NAMES, DATABASES } from '../databases.ts'
+import { DATABASE_NAMES, DATABASES } from '../../../../config/databases.ts'
 import { type Target, targetAt } from '../redirect.ts'
 
 export const DEFAULT_PORTS: ReadonlyMap<number, Target> = new Map([
@@ -28,12 +28,12 @@ export function usualPorts(): ReadonlyMap<number, Target> {
   return (usual = found)
 }
 
-/** The system packages of these databases keep nothing but sockets and process ids in these folders. */
-export const SOCKET_FOLDERS = ['postgresql', 'mysqld', 'mariadb', 'redis', 'valkey', 'mongodb'].map(
-  name => `/var/run/${name}`,
+export const SOCKET_FOLDERS = Object.values(DATABASES).flatMap(({ socketFolders }) =>
+  socketFolders.map(name => `/var/run/${name}`),
 )
 const SHARED_FOLDERS = ['/tmp', '/var/lib/mysql']
-const SOCKET_NAME = /^(?:\.s\.PGSQL\.\d+|(?:mysql|mariadb|redis|valkey|mongodb).*\.sock)$/
+const PRODUCTS = Object.values(DATABASES).flatMap(({ products }) => products)
+const SOCKET_NAME = new RegExp(`^(?:\\.s\\.PGSQL\\.\\d+|(?:${PRODUCTS.join('|')}).*\\.sock)$`)
 
 /** The Unix sockets at the places where drivers look by default. */
 export const databaseSockets = (): readonly string[] => [
