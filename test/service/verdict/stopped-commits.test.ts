@@ -47,3 +47,7 @@ it.each<[string, Partial<ObservedStep>, number]>([
     )
   },
 )
+
+it('a group has no lag in a topic of which the baseline has no record', () => {
+  expect(unusualLag(runOf({ a: 2 }), { ...runOf({ a: 6 }), steps: [] })).toEqual([])
+})

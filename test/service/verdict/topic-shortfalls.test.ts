@@ -8,6 +8,7 @@ const modelOf = (handle: Handler): Model => ({ reads: ['events'], writes: [{ nam
 
 const publish: Handler = ({ id, fault }, world) => {
   if (fault === 'refused') world.refuse(TOPIC, id)
+  if (fault === 'killed') world.refuse('table audit', id)
   if (fault === 'refused' || fault === 'killed') world.memory.push(id)
   else world.send('events', { id, state: 'done' })
 }
@@ -28,7 +29,7 @@ describe.each<[string, Handler]>([
     })
   })
 
-  it('is unknown even if no send was refused', async () => {
+  it('is unknown even if only a statement was refused', async () => {
     expect(await verdictOf(model, withFault('killed'))).toMatchObject({
       outcome: 'unknown',
       shortfalls: [{ wasRefused: false }],

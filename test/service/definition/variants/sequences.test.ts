@@ -45,6 +45,7 @@ it.each<[Partial<ServiceOptions>, readonly string[]]>([
   [{ check, defaultCheck: false }, ['the search for lost and repeated results, and varied input']],
   [{ feeds: [{ name: 'a', vary: true, value: id => fc.constant({ id }) }] }, ['varied input for a']],
   [{ check, feeds: [{ name: 'a', value: id => ({ id, at: EPOCH_MS }) }] }, ['old dates within the records of a']],
+  [{ check, conditions: { recordAge: false }, feeds: [{ name: 'a', value: id => ({ id, at: EPOCH_MS }) }] }, []],
 ])('names what a definition switches off (%#)', (more, names) => {
   expect(ofService(mirror(more)).facts.switchedOff!().map(({ name }) => name)).toEqual(names)
 })

@@ -163,3 +163,9 @@ it('pairs of requests do not count as checked if `ordered` names only other feed
   expect(pairsWith({ ordered: ['POST /other'] })).toBe(0)
   expect(pairsWith({ ordered: [ROUTE] })).toBe(1)
 })
+
+it('a step has overwritten no other step whose row is still there', () => {
+  const overwrites = (rows: readonly SideEffect[]) =>
+    orderOf(rows, [2, 1]).findings.filter(({ title }) => title.includes('overwrote')).length
+  expect([overwrites([row(1)]), overwrites([row(1), row(2)])]).toEqual([1, 0])
+})

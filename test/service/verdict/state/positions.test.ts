@@ -11,6 +11,8 @@ import {
   unexplainedRereads,
   unexplainedSkips,
 } from '../../../../src/service/verdict/positions/check-positions.ts'
+import { readingsOf } from '../../../../src/service/record/account.ts'
+import { repeatedRecords } from '../../../../src/service/verdict/positions/reread-records.ts'
 import { whyStartedAtEnd } from '../../../../src/service/verdict/positions/skipped-records.ts'
 import type { Env } from '../../../../src/simulator/api/env.ts'
 import type { Reader } from '../../../../src/service/record/account.ts'
@@ -297,4 +299,11 @@ describe('a consumer that starts at the end of a partition', () => {
     const run = continueRun(new Run().start().read(P0)).assign(P0, -1).fetch(P0, 3)
     expect(whyStartedAtEnd(run.accounted, run.account.readings.at(-1)!).text).toContain(reason)
   })
+})
+
+it('repeated writes are put down to the process that has made them, and not to an earlier one that only read', () => {
+  const finished = new Run().start().read(P0).write(P0).commit(P0).wait(20_000)
+  const run = finished.start().read(P0, 3).wait(20_000).start().read(P0, 3).write(P0).accounted
+  const repeated = readingsOf(run.account, P0).map(reading => repeatedRecords(run, reading)?.records.length)
+  expect(repeated).toEqual([undefined, undefined, 3])
 })
