@@ -30,13 +30,13 @@ import { ObtainedCredentials } from './dependencies/obtained-credentials.ts'
 import { OperationLog } from './operation-log.ts'
 import { RowWrites } from './row-writes.ts'
 import type { SideEffect } from '../side-effects.ts'
-import type { RowHistory } from '../record/row-history.ts'
 import { ExperimentState } from './workload/experiment-state.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import type { CommandProcess } from './process/command-runtime.ts'
 import type { IdsOfProcesses } from '../../backend/served/early-timeouts.ts'
 import type { RealHalf } from './process/events.ts'
+import type { RowHistory } from './row-history.ts'
 
 export type HostContext = ClientContext<ServiceState>
 

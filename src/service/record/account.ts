@@ -25,18 +25,18 @@ export interface Reader {
   readonly program: string
   readonly host: string
   /** When it last sent a request to a broker. */
-  activeAt: Micros
-  readonly commits: Commit[]
+  readonly activeAt: Micros
+  readonly commits: readonly Commit[]
   /** By partition, the groups that have assigned it to the process. A fetch does not say for which group it is. */
-  readonly owners: Map<string, Set<string>>
+  readonly owners: ReadonlyMap<string, ReadonlySet<string>>
   /** By partition, the committed offset as the process last learned it. It is negative if the group has none. */
-  readonly known: Map<string, { readonly group: string; readonly offset: number }>
+  readonly known: ReadonlyMap<string, { readonly group: string; readonly offset: number }>
   /** The partitions for which it has got no committed offset, and which it has not fetched since. */
-  readonly resetting: Set<string>
+  readonly resetting: ReadonlySet<string>
   /** The latest reading of each partition. */
-  readonly readings: Map<string, Reading>
+  readonly readings: ReadonlyMap<string, Reading>
   /** The latest line of the user's code for each `ConsumerCall` and name, if the runtime sees such calls. */
-  readonly sourceLocations: Map<`${ConsumerCall} ${string}`, string>
+  readonly sourceLocations: ReadonlyMap<`${ConsumerCall} ${string}`, string>
 }
 
 /** `subscribe` has the name of a topic that begins at its end. The others have the name of a group. */
@@ -47,7 +47,7 @@ export interface Commit {
   readonly offsets: ReadonlyMap<string, number>
   readonly time: Micros
   readonly source: string | null
-  isStored: boolean
+  readonly isStored: boolean
 }
 
 /** What a process reads of one partition, until its position jumps. */
@@ -63,10 +63,10 @@ export interface Reading {
   /** Set if the group had no offset. `lost` is the one that it had before. */
   readonly reset: { readonly lost: LostOffset | undefined } | undefined
   /** The offsets from which it has fetched, each with the first time. */
-  readonly positions: { readonly offset: number; readonly time: Micros }[]
+  readonly positions: readonly { readonly offset: number; readonly time: Micros }[]
   /** Each entry has the offset after the records that a response has added. */
-  readonly deliveries: { readonly next: number; readonly time: Micros }[]
-  fetchedAt: Micros
+  readonly deliveries: readonly { readonly next: number; readonly time: Micros }[]
+  readonly fetchedAt: Micros
 }
 
 export interface LostOffset {

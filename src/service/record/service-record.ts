@@ -145,7 +145,7 @@ export interface LoggedError {
 }
 
 /** What the calls to outside hosts have shown, apart from their writes. */
-export interface CallsRecord {
+interface CallsRecord {
   readonly origins: readonly string[]
   /** The responses of faults that have hit a call, with the origin of that call. */
   readonly injectedResponses: ReadonlyMap<InjectedResponse, string>

@@ -10,7 +10,6 @@ import { commandOf, type CommandService } from '../../service/hosting/workload/c
 import { feedsNamed } from './learned-feeds.ts'
 import { type ReferenceInput, type ReferenceRun, type ReferenceSource, runReference } from './run-reference.ts'
 import type { CommandWorkload } from '../../../workloads/kinds.ts'
-import { RowHistory } from '../../service/record/row-history.ts'
 
 /** A request is plain data, so that it can be sent to a thread. */
 export interface ReferenceRequest extends Pick<ReferenceSource, 'seed' | 'batches' | 'baseline' | 'metadata'> {
@@ -43,8 +42,6 @@ export async function requestReference(
 ): Promise<ReferenceRun | undefined> {
   const names = feeds.map(({ name }) => name)
   const run = await thread.run({ switches, seed, batches, baseline, metadata, feeds: names, migratedAtMs, input })
-  // An object loses its prototype when it is sent between threads, so the prototype is restored here.
-  if (run?.observation.rowHistory) Object.setPrototypeOf(run.observation.rowHistory, RowHistory.prototype)
   return run?.observation.isStuck === false ? run : undefined
 }
 

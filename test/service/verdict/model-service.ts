@@ -28,8 +28,8 @@ import { isFiltered } from '../../../src/service/definition/feeds/filtered.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
 import type { StepOrigin } from '../../../src/service/definition/feeds/seeds.ts'
 import type { LoggedError, StepInterval } from '../../../src/service/record/service-record.ts'
-import { RowHistory } from '../../../src/service/record/row-history.ts'
 import type { SinkError, SinkWrite } from '../../../src/service/record/writes.ts'
+import { RowHistory } from '../../../src/service/hosting/row-history.ts'
 
 type Row = Record<string, string | number | null>
 

@@ -26,7 +26,7 @@ import type { ServiceTraffic } from './service-traffic.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
 import { possibleIdsOf } from '../../side-effects.ts'
 import { dataIn } from './seen-records.ts'
-import type { Reader } from '../../record/account.ts'
+import type { LiveReader } from './consumer-account.ts'
 
 const REBALANCES: ReadonlySet<number> = new Set([ApiKey.JoinGroup, ApiKey.SyncGroup])
 
@@ -44,7 +44,7 @@ export class BrokerConnection implements Subscriber {
   /** The number of JoinGroup and SyncGroup requests that have no response yet. */
   rebalances = 0
   private readonly traffic: ServiceTraffic
-  private readonly reader: Reader
+  private readonly reader: LiveReader
   private readonly broker: string
   private readonly sessions: FetchSessions
   /** The Fetch requests that have no response yet. */

@@ -8,19 +8,41 @@ import type { Env } from '../../../simulator/api/env.ts'
 import {
   type AccountRecord,
   type Commit,
+  type ConsumerCall,
   endOf,
   type LostOffset,
   type Reader,
   type Reading,
 } from '../../record/account.ts'
 
+/** These three are the parts of the account while the run still adds to them. */
+export interface LiveReader extends Reader {
+  activeAt: Micros
+  readonly commits: LiveCommit[]
+  readonly owners: Map<string, Set<string>>
+  readonly known: Map<string, { readonly group: string; readonly offset: number }>
+  readonly resetting: Set<string>
+  readonly readings: Map<string, LiveReading>
+  readonly sourceLocations: Map<`${ConsumerCall} ${string}`, string>
+}
+
+interface LiveCommit extends Commit {
+  isStored: boolean
+}
+
+interface LiveReading extends Reading {
+  readonly positions: Reading['positions'][number][]
+  readonly deliveries: Reading['deliveries'][number][]
+  fetchedAt: Micros
+}
+
 export class ConsumerAccount {
   private readonly now: () => Micros
-  private readonly readers = new Map<Env, Reader>()
-  private readonly byPartition = new Map<string, Reading[]>()
-  private readonly members = new Map<string, Set<Reader>>()
+  private readonly readers = new Map<Env, LiveReader>()
+  private readonly byPartition = new Map<string, LiveReading[]>()
+  private readonly members = new Map<string, Set<LiveReader>>()
   private readonly endsAtJoin = new Map<string, number>()
-  private readonly assignments = new Map<string, { readonly reader: Reader; readonly time: Micros }[]>()
+  private readonly assignments = new Map<string, { readonly reader: LiveReader; readonly time: Micros }[]>()
   /** By group and partition, the latest real offset that was stored or refused. kafkajs commits -1 to reset one. */
   private readonly lastOffsets = new Map<string, LostOffset>()
 
@@ -28,18 +50,18 @@ export class ConsumerAccount {
     this.now = now
   }
 
-  readerOf(env: Env, program: string): Reader {
+  readerOf(env: Env, program: string): LiveReader {
     const reader = this.readers.get(env) ?? newReader(program, env.node)
     this.readers.set(env, reader)
     return reader
   }
 
-  joins(reader: Reader, group: string): void {
-    this.members.set(group, (this.members.get(group) ?? new Set<Reader>()).add(reader))
+  joins(reader: LiveReader, group: string): void {
+    this.members.set(group, (this.members.get(group) ?? new Set<LiveReader>()).add(reader))
   }
 
   /** @param end the offset at which the log ends now */
-  assigned(reader: Reader, group: string, partition: string, end: number): void {
+  assigned(reader: LiveReader, group: string, partition: string, end: number): void {
     this.joins(reader, group)
     reader.owners.set(partition, (reader.owners.get(partition) ?? new Set<string>()).add(group))
     const key = `${group} ${partition}`
@@ -49,13 +71,13 @@ export class ConsumerAccount {
   }
 
   /** The coordinator has responded to a request for the committed offset. */
-  told(reader: Reader, group: string, partition: string, offset: number): void {
+  told(reader: LiveReader, group: string, partition: string, offset: number): void {
     if (offset < 0) reader.resetting.add(partition)
     // A process may also look at the offsets of other groups, to measure their lag.
     if (reader.owners.get(partition)?.has(group) !== false) reader.known.set(partition, { group, offset })
   }
 
-  fetches(reader: Reader, partition: string, offset: number, logStart: number): void {
+  fetches(reader: LiveReader, partition: string, offset: number, logStart: number): void {
     const time = this.now()
     const current = reader.readings.get(partition)
     const isReset = reader.resetting.delete(partition)
@@ -67,7 +89,7 @@ export class ConsumerAccount {
     }
     const known = reader.known.get(partition)
     const group = [...(reader.owners.get(partition) ?? [])].at(-1) ?? known?.group
-    const reading: Reading = {
+    const reading: LiveReading = {
       reader,
       partition,
       group,
@@ -85,21 +107,21 @@ export class ConsumerAccount {
   }
 
   /** @param next the offset after the last batch of the response to a fetch from `from` */
-  got(reader: Reader, partition: string, from: number, next: number): void {
+  got(reader: LiveReader, partition: string, from: number, next: number): void {
     const reading = reader.readings.get(partition)
     // The response to a fetch from before a jump is dropped by the client.
     if (reading?.positions.at(-1)!.offset === from && next > endOf(reading))
       reading.deliveries.push({ next, time: this.now() })
   }
 
-  isOutOfRange(reader: Reader, partition: string, offset: number): void {
+  isOutOfRange(reader: LiveReader, partition: string, offset: number): void {
     this.lastOffsets.set(`${reader.readings.get(partition)?.group} ${partition}`, { offset, isOutOfRange: true })
   }
 
   /** @returns a function to call for each offset that the coordinator stores */
-  commits(reader: Reader, group: string, offsets: ReadonlyMap<string, number>, isInTransaction: boolean) {
+  commits(reader: LiveReader, group: string, offsets: ReadonlyMap<string, number>, isInTransaction: boolean) {
     const source = reader.sourceLocations.get(`commit ${group}`) ?? null
-    const commit: Commit = { group, offsets, time: this.now(), source, isStored: false }
+    const commit: LiveCommit = { group, offsets, time: this.now(), source, isStored: false }
     reader.commits.push(commit)
     this.joins(reader, group)
     return (partition: string, offset: number): void => {
@@ -115,7 +137,7 @@ export class ConsumerAccount {
     return { readings, byPartition, members, endsAtJoin, assignments, hasCommits, resets }
   }
 
-  get readings(): readonly Reading[] {
+  get readings(): readonly LiveReading[] {
     return [...this.byPartition.values()].flat()
   }
 
@@ -149,7 +171,7 @@ export class ConsumerAccount {
   }
 }
 
-const newReader = (program: string, host: string): Reader => ({
+const newReader = (program: string, host: string): LiveReader => ({
   program,
   host,
   activeAt: 0,

@@ -20,8 +20,8 @@ import { accessOf } from '../../../base/sql/classify.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import { type FetchControl, NO_LINE, type OfLine } from '../../../simulator/api/observations/service.ts'
 import { count } from '../../../base/text/words.ts'
-import type { Reader } from '../../record/account.ts'
 import type { HostContext } from '../service-state.ts'
+import type { LiveReader } from '../traffic/consumer-account.ts'
 
 /** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000
@@ -31,7 +31,7 @@ export function observeService(
   runtime: ServiceRuntime,
   { env, logEnds, runState }: Pick<HostContext, 'env' | 'logEnds' | 'runState'>,
   folder: string,
-  { sourceLocations }: Pick<Reader, 'sourceLocations'>,
+  { sourceLocations }: Pick<LiveReader, 'sourceLocations'>,
 ) {
   const surroundings = runState.feeds!
   const topicOf = topicLookup(logEnds).nameOf

@@ -14,9 +14,9 @@ import type { OperationLog } from '../operation-log.ts'
 import { FIRST_ID } from '../../side-effects.ts'
 import { withAcknowledgements } from './acknowledgements.ts'
 import { StepSender } from './step-sender.ts'
-import { RowHistory } from '../../record/row-history.ts'
 import { deliveryTimes } from '../../record/offsets.ts'
 import type { HostContext } from '../service-state.ts'
+import { RowHistory } from '../row-history.ts'
 
 /** How long to wait for the service to be ready. It may migrate its database and join its group first. */
 const START_US = msToUs(40_000)

@@ -4,7 +4,7 @@ import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import { msToUs } from '../../../../src/base/time.ts'
 import type { Operation } from '../../../../src/history/operation.ts'
 import { FIRST_ID } from '../../../../src/service/side-effects.ts'
-import { ConsumerAccount } from '../../../../src/service/hosting/traffic/consumer-account.ts'
+import { ConsumerAccount, type LiveReader } from '../../../../src/service/hosting/traffic/consumer-account.ts'
 import type { ConsumerRun } from '../../../../src/service/verdict/positions/consumer-run.ts'
 import {
   findingExplainer,
@@ -15,7 +15,6 @@ import { readingsOf } from '../../../../src/service/record/account.ts'
 import { repeatedRecords } from '../../../../src/service/verdict/positions/reread-records.ts'
 import { whyStartedAtEnd } from '../../../../src/service/verdict/positions/skipped-records.ts'
 import type { Env } from '../../../../src/simulator/api/env.ts'
-import type { Reader } from '../../../../src/service/record/account.ts'
 
 const P0 = 'orders-0'
 const P1 = 'orders-1'
@@ -31,7 +30,7 @@ class Run {
   readonly account = new ConsumerAccount(() => this.time)
   private readonly writes: ConsumerRun['writes'][number][] = []
   private readonly history: Operation[] = []
-  private reader!: Reader
+  private reader!: LiveReader
   private group = ''
   usuallyCommits = true
 
