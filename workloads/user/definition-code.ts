@@ -3,16 +3,22 @@ import { existsSync, readFileSync } from 'node:fs'
 import { withImports } from '../../src/base/files/imported-files.ts'
 import { isUserPath } from './scripts/user-place.ts'
 
-/** A test file may define hundreds of workloads. */
-const known = new Map<string, string>()
+/** Only those that begin a line, since a string may hold a URL or a pattern of files. */
+const COMMENTS = /^[ \t]*(?:\/\/.*|\/\*[^]*?\*\/)/gm
 
-/** @returns the text of the file and of the user's modules that it imports; '' if there is no such file */
-export function codeOfDefinition(file = ''): string {
-  if (!existsSync(file)) return ''
+/** A test file may define hundreds of workloads. */
+const known = new Map<string, readonly string[]>()
+
+/** @returns the texts of the file and of the user's modules that it imports; none if there is no such file */
+export function codeOfDefinition(file = ''): readonly string[] {
+  if (!existsSync(file)) return []
   const key = `${file}\n${readFileSync(file, 'utf8')}`
   if (!known.has(key)) {
     const modules = withImports(file, path => isUserPath(path) && !path.endsWith('.json'))
-    known.set(key, modules.map(path => readFileSync(path, 'utf8')).join('\n'))
+    known.set(
+      key,
+      modules.map(path => readFileSync(path, 'utf8').replace(COMMENTS, '')),
+    )
   }
   return known.get(key)!
 }

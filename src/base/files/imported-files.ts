@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, resolve, sep } from 'node:path'
+import { createPathsMatcher, getTsconfig } from 'get-tsconfig'
 import { decodeLeniently } from './file-text.ts'
 
 const IMPORT = /(?:\bfrom|\bimport|\brequire)\s*\(?\s*['"]([^'"\n]+)['"]/g
@@ -24,7 +25,9 @@ export function importedNames(path: string): string[] {
 
 function importsOf(path: string): string[] {
   return importedNames(path).flatMap(name => {
-    const imported = name.startsWith('.') ? relativeFile(path, name) : packageFile(path, name)
+    const imported = name.startsWith('.')
+      ? relativeFile(path, name)
+      : (packageFile(path, name) ?? aliasedFile(path, name))
     return imported === undefined ? [] : [imported]
   })
 }
@@ -36,6 +39,20 @@ function relativeFile(path: string, name: string): string | undefined {
   return stems
     .flatMap(stem => ENDINGS.map(ending => stem + ending))
     .find(candidate => statSync(candidate, { throwIfNoEntry: false })?.isFile() === true)
+}
+
+const tsconfigs = new Map()
+
+/** A name such as `@/orders`, by the `paths` of the nearest tsconfig.json. */
+function aliasedFile(path: string, name: string): string | undefined {
+  try {
+    const tsconfig = getTsconfig(dirname(path), undefined, tsconfigs)
+    const targets = (tsconfig && createPathsMatcher(tsconfig)?.(name)) ?? []
+    return targets.map(target => relativeFile(path, target)).find(file => file !== undefined)
+  } catch {
+    // Whoever loads the file reports a broken tsconfig.json.
+    return undefined
+  }
 }
 
 /** A file of a package of the same repository, to which `node_modules` has only a link. */

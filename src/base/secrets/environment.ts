@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { delimiter, dirname, isAbsolute, parse } from 'node:path'
 import { isPlainObject } from '../kinds.ts'
-import { isHarmless } from './env-file.ts'
+import { isHarmless, isSecretName } from './env-file.ts'
 import { encodingsOf, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
 import type { KnownSecret } from './secrets.ts'
 import { wordPattern } from './spellings.ts'
@@ -37,23 +37,30 @@ function textsIn(data: unknown): readonly string[] {
   return isData ? Object.values(data as object).flatMap(textsIn) : []
 }
 
-const COMMENT_LINES = /^\s*(?:\/\/|\/?\*).*/gm
+/** The strings in the code of a definition, one on each line. */
+export const stringsIn = (code: readonly string[]): string =>
+  code.flatMap(module => module.match(/(['"`])(?:\\.|(?!\1).)*\1/g) ?? []).join('\n')
+
+/** A module without `env` can only pass the name of a variable to a helper. Its `Role.USER` is something else. */
+const namesIn = (module: string): readonly string[] =>
+  module.match(/\benv\b/.test(module) ? /\w+/g : /(?<=['"`])\w+(?=['"`])/g) ?? []
 
 /**
  * A definition uses a variable if it has the value, or if its code names the variable, since the value may be in a
- * function or an arbitrary. A value that the code spells out is a literal.
- * @param code the text of the definition's file and of the modules that it imports
+ * function or an arbitrary. A value that a string of the code has is a literal, unless it is a password.
+ * @param code the texts of the definition's file and of the modules that it imports
  */
-export function secretsFromEnvironment(definition: object, code: string): readonly KnownSecret[] {
-  const readsVariables = /\b(?:process|meta)\.env\b|['"](?:node:)?process['"]/.test(code)
+export function secretsFromEnvironment(definition: object, code: readonly string[]): readonly KnownSecret[] {
+  const readsVariables = code.some(module => /\b(?:process|meta)\.env\b|['"](?:node:)?process['"]/.test(module))
   // A path may have any variable by coincidence, such as the name of the user or of the repository.
   const given = textsIn(definition)
     .join('\n')
     .replace(/(?<!\S)\S*[\\/]\S*/g, word => (isPathHere(word) ? '' : word))
-  const named = new Set(readsVariables ? code.replace(COMMENT_LINES, '').split(/\W+/) : [])
+  const named = new Set(readsVariables ? code.flatMap(namesIn) : [])
+  const strings = stringsIn(code)
   return secretsAmong(process.env).filter(({ name, value }) => {
     const isUsed = named.has(name) || encodingsOf(value.trim()).some(form => has(given, form))
-    return isUsed && !has(code, { text: value.trim(), isEmbedded: false })
+    return isUsed && (isSecretName(name) || !has(strings, { text: value.trim(), isEmbedded: false }))
   })
 }
 

@@ -23,7 +23,7 @@ function isInProgram(words: string): boolean {
     .filter(file => file.endsWith('.js'))
     .map(file => readFileSync(join(PROGRAM, file), 'latin1'))
     .join('\n')
-  if (!answers.has(words)) answers.set(words, new RegExp(`\\b${words}\\b`).test(program))
+  if (!answers.has(words)) answers.set(words, new RegExp(`(?<!\\w)${words}(?!\\w)`).test(program))
   return answers.get(words)!
 }
 
@@ -34,6 +34,8 @@ export const isOwnName = (name: string): boolean => /^[a-z]+(?:-[a-z]+)*$/i.test
 export function noteOperationNames(names: Iterable<string>): void {
   for (const name of names) operationNames.add(name)
 }
+
+export const forgetOperationNames = (): void => operationNames.clear()
 
 /** Sentences quote data as `text` or "text". */
 function isQuoted(text: string, at: number): boolean {
@@ -52,5 +54,7 @@ export function isOwnWordAt(sentence: string, at: number, length: number): boole
   const previous = /[a-z]+[ -]$/i.exec(before)?.[0]
   const next = /^[ -][a-z]+/i.exec(after)?.[0]
   const pairs = [...(previous ? [previous + word] : []), ...(next ? [word + next] : [])]
-  return operationNames.has(word) || pairs.some(isInProgram)
+  // The program has a noun that it counts as a string of its own.
+  const isCounted = /\d $/.test(before) && isInProgram(`["']${word.replace(/s$/, '')}s?["']`)
+  return operationNames.has(word) || isCounted || pairs.some(isInProgram)
 }

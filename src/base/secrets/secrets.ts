@@ -9,6 +9,7 @@ import { groupBy } from '../group-by.ts'
 import { isSecretName } from './env-file.ts'
 import { FieldSecret } from './field-secrets.ts'
 import { Masker, type Secret } from './masker.ts'
+import { forgetOperationNames } from './own-words.ts'
 import { isRandom } from './secret-forms.ts'
 
 /** Where a value comes from. A file has its absolute path, and a definition its name. */
@@ -94,7 +95,9 @@ export function originOf(secret: KnownSecret): KnownSecret {
 export const isDeclaredHarmless = (secret: KnownSecret): boolean =>
   harmless.size > 0 && [secret, originOf(secret)].some(({ name, source }) => harmless.has(name) || harmless.has(source))
 
-export const noteCode = (code: string): void => void codeOfDefinitions.add(code)
+export function noteCode(code: readonly string[]): void {
+  for (const module of code) codeOfDefinitions.add(module)
+}
 
 /** Tells whether the code of a definition has the value as a string. */
 export const isLiteral = (value: string): boolean =>
@@ -119,6 +122,7 @@ export function forgetSecrets(): void {
   revealed.clear()
   harmless.clear()
   codeOfDefinitions.clear()
+  forgetOperationNames()
   derived = {}
 }
 

@@ -6,7 +6,8 @@ import { dirname, join, relative, resolve, sep } from 'node:path'
 import { codeOfDefinition } from '../../../../workloads/user/definition-code.ts'
 import { bytesOf } from '../../../../workloads/user/input/stored-data.ts'
 import { credentialsIn, declaredCredentialsIn } from '../../../base/secrets/credentials.ts'
-import { secretsFromEnvironment, secretsOfOptions } from '../../../base/secrets/environment.ts'
+import { isSecretName } from '../../../base/secrets/env-file.ts'
+import { secretsFromEnvironment, secretsOfOptions, stringsIn } from '../../../base/secrets/environment.ts'
 import {
   addSecret,
   declareHarmless,
@@ -44,11 +45,11 @@ const ENVIRONMENT = Symbol('the secrets that a definition takes from the environ
 
 interface OfEnvironment {
   readonly secrets: readonly KnownSecret[]
-  readonly code: string
+  readonly code: readonly string[]
 }
 
 const environmentOf = (definition: ServiceDefinition): OfEnvironment =>
-  Reflect.get(definition, ENVIRONMENT) ?? { secrets: [], code: '' }
+  Reflect.get(definition, ENVIRONMENT) ?? { secrets: [], code: [] }
 
 /**
  * Adds what the definition takes from the machine's environment, for `projectSecrets`.
@@ -126,22 +127,23 @@ function findSecrets(definition: ServiceDefinition, folder: string): ProjectSecr
     settings,
     ofSamples,
     ofEnvironment,
-    masks: masksOf([...ofSettings, ...ofSamples, ...ofResponses, ...ofEnvironment], code, visible),
+    masks: masksOf([...ofSettings, ...ofSamples, ...ofResponses, ...ofEnvironment], stringsIn(code), visible),
     passwords: [...new Set([SCRAM_PASSWORD, ...passwords, ...ofSettings.map(({ value }) => value)])],
   }
 }
 
-function masksOf(secrets: readonly KnownSecret[], code: string, visible: readonly string[]): Masks {
+function masksOf(secrets: readonly KnownSecret[], strings: string, visible: readonly string[]): Masks {
   const masks = new Masks([], visible)
   for (const secret of secrets) {
     // CI may give an address whose host the definition spells out, as it does in `sinks`.
     const host = secret.source === 'environment' ? URL.parse(secret.value)?.hostname : undefined
-    const isSpelled = Boolean(host) && code.includes(host!)
+    const isSpelled = Boolean(host) && strings.includes(host!)
     const isHarmless = isDeclaredHarmless(secret)
     masks.add(
       secret.name,
       secret.value,
-      form => isHarmless || (isSpelled && (form.text === host || !!form.isOrdinaryPath)),
+      form =>
+        isHarmless || (isSpelled && (form.text === host || (!!form.isOrdinaryPath && !isSecretName(secret.name)))),
     )
   }
   return masks

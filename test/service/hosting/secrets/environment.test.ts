@@ -18,6 +18,8 @@ afterEach(forgetSecrets)
 afterAll(removeFolders)
 
 const folder = emptyFolder()
+writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: { paths: { '@/*': ['./*'] } } }))
+writeFileSync(join(folder, 'roles.mjs'), 'export const role = Role.PARTNER_DOOR')
 writeFileSync(join(folder, 'settings.mjs'), 'export const DOOR = process.env.PARTNER_DOOR')
 
 function isSecret(value: string, definition: object, code = ''): boolean {
@@ -35,6 +37,9 @@ it.each<[string, string, object, string?]>([
   ['read by a function', 'sesame', {}, 'const value = () => process.env.PARTNER_DOOR'],
   ['read by an imported module', 'sesame', {}, "import { DOOR } from './settings.mjs'"],
   ['in a command that begins with a path', 'sesame', { command: '/bin/sh run.sh --door sesame' }],
+  ['read by a module behind an alias', 'sesame', {}, "import { DOOR } from '@/settings.mjs'"],
+  ['also an identifier', 'billing', { env: { A: 'billing' } }, 'const billing = 1'],
+  ['read after a comment', 'sesame', {}, '/* CI */ const door = () => process.env.PARTNER_DOOR'],
   ['in bytes', 'sesame', { responses: { a: Buffer.from('sesame') } }],
   ['a URL whose user is named like a folder', 'amqp://tmp:sesame@host', { env: { A: 'amqp://tmp:sesame@host' } }],
 ])('a value is a secret if it is %s', (_, value, definition, code) => {
@@ -45,6 +50,7 @@ it.each<[string, string, object, string?]>([
   ['not used', 'sesame', { env: { A: 'sesameseed' } }],
   ['a literal of the file', 'billing', { env: { A: 'billing' } }, "env: { A: 'billing' }"],
   ['named only in a comment', 'sesame', {}, '// Not PARTNER_DOOR.\nprocess.env.OTHER'],
+  ['named like a constant of an import', 'sesame', {}, "import './roles.mjs'; process.env.OTHER"],
   ['harmless', 'localhost:9092', { env: { A: 'localhost:9092' } }],
   ['a list of paths', [folder, '/missing/bin'].join(delimiter), {}, 'process.env.PARTNER_DOOR'],
   ['a part of a path', 'runner', { cwd: join(folder, 'runner') }],
@@ -69,6 +75,15 @@ it('an address from the environment is masked in a recording and in `sinks`, unl
   }
   expect(shown('')).toEqual(['POST https://[PARTNER_DOOR.host]/[PARTNER_DOOR.path]', '[PARTNER_DOOR.host]'])
   expect(shown("'host chat.example'")).toEqual(['POST https://chat.example/[PARTNER_DOOR.path]', 'chat.example'])
+})
+
+it('the plain path of a webhook is masked although the code has its host', () => {
+  const env = { A: 'https://chat.example/hooks/sesame' }
+  const file = join(folder, 'trial.config.ts')
+  vi.stubEnv('WEBHOOK_URL', env.A)
+  writeFileSync(file, "'host chat.example'")
+  const { masks } = projectSecrets(withEnvironment({ name: 'a', feeds: [], env }, { env }, file), folder)
+  expect(masks.hideAddress('chat.example', '/hooks/sesame')).toBe('chat.example/[WEBHOOK_URL.path]')
 })
 
 it('a setting whose value comes from the environment is harmless if its variable is', () => {

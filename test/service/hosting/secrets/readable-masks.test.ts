@@ -75,6 +75,11 @@ it('a plain word is masked in data, but not where the harness uses it', LONG, ()
   expect([maskedOutput(shown), masked('a record')]).toEqual([shown, 'a [DB_PASSWORD]'])
 })
 
+it('a noun that the harness counts stays', LONG, () => {
+  add('.env', 'MODE', 'record', 'trials')
+  expect(maskedSentences('1 record, in 3 trials.')).toBe('1 record, in 3 trials.')
+})
+
 it("a word of the harness is masked in a service's sentence", LONG, () => {
   add('.env', 'DB_PASSWORD', 'admin')
   expect(maskedSentences('login failed with admin for app')).toBe('login failed with [DB_PASSWORD] for app')

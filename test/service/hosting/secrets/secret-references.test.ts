@@ -70,7 +70,7 @@ it('the name of an operation, a longer word and an ordinary path need no source'
 it('a literal of the code stays in the input, unless it is a credential', () => {
   setVariable('DB_USER', 'admin')
   setVariable('API_KEY', 'DUMMY1')
-  noteCode("fc.constantFrom('admin', 'DUMMY1')")
+  noteCode(["fc.constantFrom('admin', 'DUMMY1')"])
   const stored = valueIn(withReferences('shop', operationsWith(['admin', 'DUMMY1'])))
   expect(stored).toEqual(['admin', '{{secret:source=environment&name=API_KEY}}'])
 })
