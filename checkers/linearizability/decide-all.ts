@@ -26,6 +26,13 @@ export function decideAll(keys: readonly KeyCheck[], work: Work): void {
       .filter(key => key.isWaiting)
       .sort((a, b) => (a.decider?.explained ?? 0) - (b.decider?.explained ?? 0))
   }
+  // A key that had to share the memory gets another try alone.
+  for (const key of keys.length > 1 ? keys : []) {
+    if (!key.wasCrowdedOut || work.exhausted !== undefined) continue
+    key.gaveUp = undefined
+    decideAll([key], work)
+    if (key.verdict === 'invalid') return
+  }
 }
 
 /** Gives up the largest searches while the memory is full. */

@@ -9,6 +9,7 @@ import { describeState } from './model.ts'
 import type { OperationTable } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
 import { possibleResults } from './possible-results.ts'
+import { replayMonitorsOrder } from './replay.ts'
 import { type Counterexample, indicesOf, infoOf } from './result.ts'
 import { STATES_KEPT } from './search/best-first-search.ts'
 import { Decider, firstShare } from './search/decider.ts'
@@ -132,7 +133,10 @@ function ofMonitor(partition: KeyHistory, violation: Violation, work: Work, allo
   }
   const basis = common(partition, exact.impossible, exact.first, exact.why, exact.against)
   const explains = exact.order ?? (exact.first ? orderBefore(partition, monitor, until) : undefined)
-  const order = explains?.() ?? (exact.first ? searched() : undefined)
+  const given = explains?.()
+  if (given !== undefined && exact.first)
+    replayMonitorsOrder(partition, given, partition.returned.indexOf(exact.impossible))
+  const order = given ?? (exact.first ? searched() : undefined)
   if (order === undefined) return { ...basis, prefix: null, states: [] }
   return { ...basis, prefix: indicesOf(table, order), states: [describeState(table.model, stateAfter(table, order))] }
 }

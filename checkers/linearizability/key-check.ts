@@ -12,12 +12,16 @@ import type { MonitorVerdict, ShippedModel } from './shipped-model.ts'
 
 export type Engine = 'auto' | 'search' | 'monitor'
 
+const WORK_AFTER_HINT = 1 << 19
+
 export class KeyCheck {
   readonly partition: KeyHistory
   verdict: 'valid' | 'invalid' | 'unknown' = 'unknown'
   /** Why more turns do not help; `monitor`: no monitor can decide, and no search is allowed. */
   gaveUp: 'memory' | 'monitor' | undefined
   hasBegun = false
+  /** It has given up for memory that other keys held. */
+  wasCrowdedOut = false
   /** The verdict of the monitor, if it has one. */
   monitored: MonitorVerdict | undefined
   /** The search, while it is under way or if it has found a violation. */
@@ -41,11 +45,7 @@ export class KeyCheck {
 
   /** Only with `valid`: rows in an order that the model has confirmed. Some monitors provide none. */
   order(): Int32Array | undefined {
-    const { monitored, partition } = this
-    if (monitored?.order === undefined) return this.found?.slice()
-    const order = monitored.order()
-    replayMonitorsOrder(partition, order)
-    return order
+    return this.found?.slice()
   }
 
   /** Where the search is stuck, and what it has to choose from there. */
@@ -71,12 +71,14 @@ export class KeyCheck {
     const before = work.bytes
     const decider = (this.decider ??= this.newDecider())
     decider?.turn(share)
+    // The search may confirm the verdict without the user's hint, or show that the hint is wrong.
+    if (decider?.refutation?.hint !== undefined) decider.searchAll(WORK_AFTER_HINT)
     this.bytes += work.bytes - before
     if (decider === undefined) return this.giveUp()
     if (decider.verdict === 'unknown') return
     const order = checkedOrder(this.partition, decider)
     this.verdict = decider.verdict
-    if (this.verdict === 'invalid') return
+    if (this.verdict === 'invalid') return decider.problem.transitions.hints.checkUnknownReads()
     this.found = order
     this.release()
   }
@@ -85,6 +87,7 @@ export class KeyCheck {
   giveUp(): void {
     this.lastObstacle = this.obstacle()
     this.gaveUp = 'memory'
+    this.wasCrowdedOut = this.bytes < this.work.bytes
     this.release()
   }
 
@@ -99,6 +102,8 @@ export class KeyCheck {
     const { monitor } = this.partition.table.model as ShippedModel
     // NEVER: up to the end of the history.
     if (this.engine !== 'search') this.monitored = monitor?.(this.partition, NEVER)
+    if (this.monitored?.valid === true) this.found = this.monitored.order?.()
+    if (this.found !== undefined) replayMonitorsOrder(this.partition, this.found, this.partition.returned.length)
     if (this.monitored !== undefined) this.verdict = this.monitored.valid ? 'valid' : 'invalid'
     else if (this.engine === 'monitor') this.gaveUp = 'monitor'
   }

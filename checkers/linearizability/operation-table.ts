@@ -49,6 +49,8 @@ export class OperationTable {
   returnedCount = 0
   /** The number of rows that are left out. */
   private dropped = 0
+  /** The last call of each function that was left out because its outcome is unknown and `changes` is false. */
+  readonly unknownReads = new Map<number, Call>()
   /** Columns that are free for reuse. */
   private readonly spare: Int32Array<ArrayBuffer>[] = []
   private readonly indices = new EventIndices()
@@ -140,6 +142,7 @@ export class OperationTable {
     if (this.returnedCount + this.dropped === this.count) return
     for (let row = 0; row < this.count; row++) {
       if (this.returns[row] !== NEVER || this.changes(row)) continue
+      this.unknownReads.set(this.f[row]!, this.callOf(row))
       this.returns[row] = DROPPED
       this.dropped++
     }

@@ -4,6 +4,7 @@
  */
 import { TrialError } from '../../src/base/trial-error.ts'
 import { type Call, describeCall, type Model, type Output } from './model.ts'
+import { MODELS } from './models.ts'
 import type { KeyHistory } from './partition.ts'
 import type { ShippedModel } from './shipped-model.ts'
 
@@ -34,10 +35,10 @@ export function replay(
   return state
 }
 
-export function replayMonitorsOrder(partition: KeyHistory, order: Int32Array): void {
+export function replayMonitorsOrder(partition: KeyHistory, order: Int32Array, explained: number): void {
   const { runInPlace } = partition.table.model as ShippedModel
-  if (runInPlace === undefined) replay(partition, order, partition.returned.length)
-  else checkOrder(partition, order, partition.returned.length, runInPlace())
+  if (runInPlace === undefined) replay(partition, order, explained)
+  else checkOrder(partition, order, explained, runInPlace())
 }
 
 function checkOrder(
@@ -66,7 +67,8 @@ function checkOrder(
 }
 
 /** @param hint the user's hint that may be the cause */
-export function inconsistent(model: Model, what: string, hint?: string): TrialError {
+export function inconsistent(model: Model, what: string, hint?: string): Error {
+  if (MODELS[model.name] === model) return new Error(`the checker contradicts the model ${model.name}: ${what}`)
   return new TrialError(
     'usage',
     `The model ${model.name} contradicts itself: ${what} when the same order is replayed.`,

@@ -4,7 +4,7 @@
  */
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { type Identity, identityOf } from '../../identity.ts'
-import { describeCall, describeState } from '../model.ts'
+import { type Call, describeCall, describeState, type Model } from '../model.ts'
 import { isShippedHint } from '../own-model.ts'
 import type { Transitions } from './transitions.ts'
 
@@ -12,6 +12,18 @@ import type { Transitions } from './transitions.ts'
 const UNSEEN = -2
 export const NO_STATE = -1
 const OPERATIONS_SHOWN = 8
+const STATES_SAMPLED = 8
+
+/** None if the model throws: it need not expect a read without a result. */
+function statesAfterUnknown(model: Model, state: unknown, call: Call): readonly unknown[] {
+  try {
+    if (model.branches !== undefined) return model.branches(state, call, undefined)
+    const [isLegal, next] = model.step(state, call, undefined)
+    return isLegal ? [next] : []
+  } catch {
+    return []
+  }
+}
 
 export class Hints {
   private readonly transitions: Transitions
@@ -58,6 +70,27 @@ export class Hints {
     if (this.steps === undefined) return
     this.steps.push(state, cls, next)
     transitions.work.bytes += 40
+  }
+
+  /**
+   * A read of unknown outcome is left out before any step is computed, so `changes` is checked for it separately, in
+   * the first and the last states.
+   * @throws TrialError('usage')
+   */
+  checkUnknownReads(): void {
+    const { model, table, states } = this.transitions
+    for (const state of new Set([...states.values.slice(0, STATES_SAMPLED), ...states.values.slice(-STATES_SAMPLED)]))
+      for (const call of table.unknownReads.values()) {
+        const number = states.numberOf(state)
+        const next = statesAfterUnknown(model, state, call)
+          .map(one => states.numberOf(one))
+          .find(one => one !== number)
+        if (next === undefined) continue
+        throw this.refusal(
+          'changes',
+          `it is false for "${describeCall(model, call, undefined)}", which ${this.leads(number, next)}`,
+        )
+      }
   }
 
   /**
@@ -155,7 +188,7 @@ export class Hints {
     return new TrialError(
       'usage',
       `\`${hint}\` of the model ${this.transitions.model.name} is wrong: ${example}.`,
-      `Correct \`${hint}\`, or remove it: it only makes the search faster.`,
+      `Correct \`${hint}\`, or remove it: it only makes the search faster. If the states differ only in the order of a Map or a Set, add a \`hash\` that ignores it.`,
     )
   }
 }

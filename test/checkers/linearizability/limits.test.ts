@@ -58,6 +58,14 @@ describe('a budget', () => {
 })
 
 describe('a time limit', () => {
+  it('gives no verdict if it ends the reading before any key has an operation', () => {
+    const history = historyOf(...alone(0, 'read', [1, null], [1, 2]))
+    expect(checkLinearizability(history, { model: register, independent: true, deadline: () => true })).toMatchObject({
+      verdict: 'unknown',
+      exhausted: 'time',
+    })
+  })
+
   it('is looked at while a history is read and while it is searched', () => {
     let looks = 0
     const slow = [...simulate({ object: smallRegister(5, true), operations: 30_000, clients: 10, seed: 3 })]

@@ -43,12 +43,15 @@ describe('forced refutations', () => {
     })
 
   it.each(KINDS)('raise no alarm for large valid histories: %s', LONG, kind => {
+    let valid = 0
     for (let seed = 0; seed < LARGE_HISTORIES; seed++) {
       const history = hardHistory(largeShape(kind, seed))
       expect(forcedRefutations(history, optionsOf(kind), 25), `seed ${seed}`).toEqual([])
       const { verdict } = checkLinearizability(history, { ...optionsOf(kind), engine: 'search', budget: 100_000 })
       expect(verdict, `seed ${seed}`).not.toBe('invalid')
+      if (verdict === 'valid') valid++
     }
+    expect(valid).toBeGreaterThan(LARGE_HISTORIES / 2)
   })
 
   it.each([

@@ -39,6 +39,13 @@ describe('a hint', () => {
     )
   })
 
+  it('`changes` is refused if it hides a write that timed out', () => {
+    const model: Model = { ...stack, changes: ({ f }) => f === 'pop' }
+    expect(() => verdictOf(model, [1, 'invoke', 'push', 1], ...alone(0, 'pop', null, 1))).toThrow(
+      'it is false for "push 1 (outcome unknown)", which leads from [] to [1].',
+    )
+  })
+
   it('`changes` gets the argument of a call that timed out', () => {
     const model: Model = { ...stack, changes: ({ f, value }) => f === 'pop' || value !== null }
     expect(verdictOf(model, [1, 'invoke', 'push', 1], [1, 'info', 'push', 1], ...alone(0, 'pop', null, 1))).toBe(
@@ -118,8 +125,22 @@ describe('a model', () => {
       list => new Hidden(list),
       state => state.list(),
     )
-    expect(() => verdictOf(model, ...CROSSED_PUSHES)).toThrow('has a Hidden without public fields')
+    expect(() => verdictOf(model, ...CROSSED_PUSHES)).toThrow('has a Hidden with hidden fields')
     expect(verdictOf({ ...model, hash: state => state.list().join() }, ...CROSSED_PUSHES)).toBe('valid')
+  })
+
+  it('may have a class for each state, with equal fields or none', () => {
+    class Open {}
+    class Closed {}
+    const model: Model = {
+      name: 'door',
+      describes: '',
+      functions: ['close', 'knock'],
+      init: new Open(),
+      step: (state, { f }) => (f === 'close' ? [true, new Closed()] : [state instanceof Closed, state]),
+    }
+    expect(verdictOf(model, [1, 'invoke', 'close', null], ...alone(0, 'knock', null))).toBe('valid')
+    expect(verdictOf(model, ...alone(0, 'knock', null))).toBe('invalid')
   })
 
   it('cannot make a history valid with a hash that confuses states', () => {
