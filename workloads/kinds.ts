@@ -69,9 +69,9 @@ interface OwnVerdict<T extends RunTypes> extends CommonMembers<T['state']> {
   record(ended: RunRecord, runState: T['state']): T['record']
   /**
    * The verdict. It reads only its arguments and the definition, and changes nothing.
-   * @param references the result of `compare`, if the trial has needed that
+   * @param references the result of `compare`. It is empty for a workload that is no service, and needed no comparison.
    */
-  check(trial: T['record'], references?: T['references']): CheckResult
+  check(trial: T['record'], references: T['references']): CheckResult
 }
 
 /** What `defineWorkload` and `defineService` both give. */

@@ -11,7 +11,7 @@ import { RepeatedEvents } from './clients/repeated-events.ts'
 import type { PlanOperation } from '../src/config/workload.ts'
 import type { ConfirmedDeletion } from './clients/partition-operations.ts'
 
-/** What the caller of a run asks of it beyond its plan. A trial has none of these. */
+/** What the caller of a run asks of it beyond its plan. */
 export interface RunSettings {
   /** The run adds the injection points that it passes. */
   readonly pointSurvey?: PointSurvey

@@ -16,7 +16,7 @@ import { recordedStats } from './scripts/run-checkers.ts'
 export function scriptVerdict(
   { definition, folder }: { readonly definition: WorkloadDefinition; readonly folder: string },
   record: ScriptRecord,
-  references: SuiteReferences = {},
+  references: SuiteReferences,
 ): CheckResult {
   const trial = withComparedResults(record, references)
   const crashes = checkCrashes(trial, references, folder)

@@ -42,7 +42,7 @@ export function markedBeforeWork(
   const usual = context.difference?.comparison.attemptsFor(activity.id, { isReference: true }) ?? []
   const bySignature = groupBy([...usual, ...own].filter(hasSucceeded), ({ signature }) => signature)
   const all = [...attempts, ...(context.difference?.comparison.reference.attempts ?? [])]
-  const ofTimers = signaturesOfTimers(all)
+  const ofTimers = signaturesOfTimers(all.filter(({ ids }) => ids.length === 0))
   const isOfTimer = ({ ids, signature }: ServiceAttempt): boolean => ids.length === 0 && ofTimers.has(signature)
   // A request that follows the missing write in the reference run cannot have prevented that write.
   const missing = usual.findLast(one => one.isWrite && isLacking(one))?.index ?? Infinity

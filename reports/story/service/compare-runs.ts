@@ -84,7 +84,7 @@ export class RunComparison {
   private readonly byId: readonly ReadonlyMap<string, readonly ServiceAttempt[]>[]
 
   constructor(own: ServiceLog, references: ReferenceLogs) {
-    const timerSignatures = signaturesOfTimers(references[0].attempts)
+    const timerSignatures = signaturesOfTimers(references[0].attempts.filter(({ ids }) => ids.length === 0))
     const belongsToRecord = ({ query, signature, ids }: ServiceAttempt) =>
       !(query && isControl(query.data)) && (ids.length > 0 || !timerSignatures.has(signature))
     const isInLargeBatch = ({ deliveries, ids }: ServiceAttempt): boolean =>

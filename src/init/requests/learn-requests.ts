@@ -123,7 +123,7 @@ async function search(
       maxRefused,
       given: sampled,
     })
-    const given = { probe: probe }
+    const given = { probe }
     let learned!: ReturnType<RequestProbe['close']>
     const seen = await run(withoutInput(draft), { given, settleMs: MAX_PROBE_MS, restarts: true }).finally(
       () => void (learned = probe.close()),

@@ -56,7 +56,7 @@ export class PostgresSeeds {
 function seedPglite(database: PostgresDatabase, statements: readonly string[]): RefusedSeed | undefined {
   let draws = 0
   // Seeds get the same random bytes in each trial, but not those of the migrations, or random keys would collide.
-  const runState = {
+  const outside = {
     clock: clockFrom(database.nowMs),
     byte: () => draw32(1, 'seed', ++draws) & 255,
     sleep() {},
@@ -66,16 +66,16 @@ function seedPglite(database: PostgresDatabase, statements: readonly string[]): 
   // The service may be committing a table that the seeds need.
   database.completeCommits()
   try {
-    database.execute('begin', runState)
+    database.execute('begin', outside)
     for (const sql of statements) {
       index++
-      database.execute(sql, runState)
+      database.execute(sql, outside)
     }
-    database.execute('commit', runState)
+    database.execute('commit', outside)
     return undefined
   } catch (error) {
     if (!(error instanceof PostgresError) || index < 0) throw error
-    database.execute('rollback', runState)
+    database.execute('rollback', outside)
     return { index, code: error.code, message: error.message }
   }
 }

@@ -25,6 +25,7 @@ export interface ServiceSettings extends RunSettings {
   readonly coverage?: RunCoverage
   readonly watch?: ServiceWatch
   readonly requestedTopics?: RequestedTopics
+  /** `trial init` calls the handlers of the service with it. */
   readonly probe?: ServiceProbe
 }
 

@@ -2,7 +2,7 @@
 import { sentWrites } from '../hosting/injection/sent-writes.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { ServiceRecord } from '../record/service-record.ts'
-import { type ServiceReferences, WITHOUT_REFERENCES } from './service-references.ts'
+import type { ServiceReferences } from './service-references.ts'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { coded, unknownResult, untrusted } from '../../../checkers/verdict.ts'
 
@@ -21,7 +21,7 @@ interface CheckedService {
 export function checkService(
   { definition, folder, entries }: CheckedService,
   trial: ServiceRecord,
-  references: ServiceReferences = WITHOUT_REFERENCES,
+  references: ServiceReferences,
 ): CheckResult {
   if (trial.input.wasSeededLate) return unknownResult(definition.name, coded('start-failed', SEEDED_LATE))
   const { cluster, userCheck } = trial

@@ -37,7 +37,6 @@ export function operationsVerdict(
   module: CheckedModule,
   trial: ServiceRecord,
   references: OperationsReferences,
-
   ofInput: CheckResult | undefined,
 ): CheckResult {
   const crashes = checkCrashes(trial, references, module.folder, module.definition.limits?.crashes)
@@ -58,7 +57,6 @@ interface Parts {
 function checkOperations(
   { definition, entries }: CheckedModule,
   trial: ServiceRecord,
-
   { references, ofInput, ofCrashes, recovery }: Parts,
 ): CheckResult {
   const { name, requires, allowed, limits } = definition

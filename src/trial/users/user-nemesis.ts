@@ -28,7 +28,7 @@ import { FIRST_NEMESIS_ID, type NemesisPlan } from '../../plan/nemesis-plan.ts'
 import type { Timer } from '../../simulator/api/env.ts'
 import { NemesisTargets } from './nemesis-targets.ts'
 import { asUserWorkload } from '../../../workloads/kinds.ts'
-import type { UserState } from '../../../workloads/user/user-state.ts'
+import { hasUserState, type UserState } from '../../../workloads/user/user-state.ts'
 
 /** The fault phase waits at most this long for the function to return, so that a short plan does not cut it off. */
 const OVERTIME_MS = 20_000
@@ -71,10 +71,10 @@ export class UserNemesis {
   private mistake: TrialError | undefined = undefined
 
   /** @throws TrialError('config') if the workload has no such function */
-  constructor(trial: Trial, nemesis: Nemesis, plan: NemesisPlan) {
+  constructor(trial: Omit<Trial, 'runState'>, nemesis: Nemesis, plan: NemesisPlan) {
     const { workload, world } = trial
     const script = workload.kind === 'script' ? workload.definition.nemesis : undefined
-    if (script === undefined)
+    if (script === undefined || !hasUserState(trial))
       throw new TrialError(
         'config',
         `workload '${workload.name}' has no nemesis`,

@@ -47,7 +47,7 @@ export async function wholeVerdict(
   const plain = withCommandVariants(definition, service => {
     varied = service
     const check: CommandWorkload<ServiceTypes>['check'] = (record, references) =>
-      serviceVerdict(definition, record, references!, programs)
+      serviceVerdict(definition, record, references, programs)
     return { name: definition.name, check } as CommandWorkload<ServiceTypes>
   })
   const workload = variant === undefined ? plain : plain.variants!.workload(variant)!

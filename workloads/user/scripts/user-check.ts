@@ -91,8 +91,10 @@ export async function runUserCheck(
   { databases, requests = [], calls = [] }: ServiceData = {},
 ): Promise<UserCheckResult> {
   if (check === undefined) return { findings: [], isOfLog: false }
-  // The check may sort these lists.
-  const log = Object.fromEntries(Object.entries(record.log).map(([partition, all]) => [partition, [...all]]))
+  // The check may sort or change these, and the verdict reads the record afterwards.
+  const log = Object.fromEntries(
+    Object.entries(record.log).map(([partition, all]) => [partition, all.map(one => ({ ...one }))]),
+  )
   const consulted = new Set<string>()
   const seen = <T>(what: string, value: T): T => (consulted.add(what), value)
   // A check may run thousands of queries, which are classified only if it fails.
@@ -122,7 +124,7 @@ export async function runUserCheck(
     redis: store('redis'),
     mongodb: store('mongodb'),
     mysql: store('mysql'),
-    requests,
+    requests: requests.map(one => ({ ...one, response: one.response && { ...one.response } })),
     get calls() {
       return seen(EVERY_HOST, calls)
     },

@@ -79,7 +79,7 @@ export function withOperations(workload: EntryWorkload<ServiceTypes>, module: Mo
     },
     ...(isAlone && { repeatSerially: async () => {} }),
     check(record, references) {
-      const { operations = {} } = references ?? {}
+      const { operations = {} } = references
       const trial = withComparedResults(record, operations)
       const checked = operations.adapted?.definition ?? definition
       const ofInput = isAlone ? undefined : checksOf(checked).check(ofOtherInput(trial), references)

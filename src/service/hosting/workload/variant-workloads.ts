@@ -134,8 +134,8 @@ function asVariant<W extends ServiceWorkload<ServiceTypes>>(workload: W, variant
     ...workload,
     variant,
     variants,
-    check(trial: ServiceRecord, references?: ServiceReferences) {
-      const comparison = references?.comparison
+    check(trial: ServiceRecord, references: ServiceReferences) {
+      const { comparison } = references
       // Real processes get no reference runs if they have not finished the records before the first fault.
       const hasFailedEarly = comparison === undefined && hasCommand(workload)
       const why = hasFailedEarly ? 'the service does not finish it without faults' : comparison?.variantRejection
