@@ -101,7 +101,7 @@ export class Announcer {
   finished({ index, seed, failure, isRepeated, unexplained }: TrialSummary): void {
     this.waiting.delete(index)
     if (this.unexplained === index) this.unexplained = undefined
-    if (unexplained !== undefined && isRepeated !== true)
+    if (failure !== undefined && unexplained !== undefined && isRepeated !== true)
       this.output.warn(`warning: seed ${seed} has failed, but a further run with it did not finish: ${unexplained.why}`)
     if (this.announced.delete(index) && failure !== undefined && isRepeated === true)
       this.output.warn(`a later trial also shows ${failure.finding.anomaly}, and is reported in place of seed ${seed}`)

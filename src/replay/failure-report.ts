@@ -3,7 +3,6 @@
  * earlier run are given, the new digests must be equal.
  */
 import { channel } from 'node:diagnostics_channel'
-import { join, relative } from 'node:path'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { buildReport, type ReportSize } from '../../reports/build-report.ts'
@@ -39,7 +38,7 @@ import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { withControls } from './cause-controls.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
-import { configOf, confirmLines, type Home, homeOf, pinned, reproduceLines, testOf } from './reproduce-lines.ts'
+import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
 import { riskFinding } from '../trial/users/damage-risks.ts'
 import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
@@ -48,7 +47,6 @@ import { counterexampleOf, sentInputs } from './counterexample.ts'
 import { explain } from './explain-finding.ts'
 import type { TracedContinuation, TracedReference } from '../trial/running-trial.ts'
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
-import { PLAN_FILE } from '../stored/run-folders/run-folder.ts'
 import { isService } from '../config/workload-kind.ts'
 import { asService, asUserWorkload } from '../../workloads/kinds.ts'
 
@@ -176,12 +174,21 @@ export async function traceRun(
   const trace = new ColumnarTrace()
   const made: TracedReference[] = []
   let continued: TracedContinuation | undefined
+  const checkers = request.checkers === undefined ? {} : { checkers: request.checkers }
+  const tell = (result: TrialResult): void => {
+    const finding = findingOf(request, result)
+    if (finding?.status === 'bad') request.onFailure?.({ plan, workload, result, finding })
+  }
   const result = await runAttributed(plan, workload, {
     onContinued: run => void (continued = run),
     trace,
     ...(request.references === undefined && { references: made }),
     observers,
-    ...(request.checkers === undefined ? {} : { checkers: request.checkers }),
+    ...checkers,
+  }).catch(async (error: unknown) => {
+    // The trace, or a traced reference run, may have caused the error.
+    if (request.onFailure) await runAttributed(plan, workload, checkers).then(tell, () => {})
+    throw error
   })
   if (
     expected !== undefined &&
@@ -195,8 +202,7 @@ export async function traceRun(
       'two identical runs differed, which is a bug of Kafka Trial: try `trial run --verify-determinism`',
     )
   }
-  const finding = findingOf(request, result)
-  if (finding?.status === 'bad') request.onFailure?.({ plan, workload, result, finding })
+  tell(result)
   const references = request.references ?? made
   return withControls(plan, workload, control =>
     describeRun({ ...request, references, control, continued }, workload, result, trace),
@@ -349,40 +355,6 @@ function findingOf(request: ReportRequest, result: TrialResult): Finding | undef
   const isSame = ({ anomaly, status, isClusterBug }: Finding): boolean =>
     anomaly === finding.anomaly && status === finding.status && isClusterBug === finding.isClusterBug
   return result.findings.find(isSame) ?? finding
-}
-
-type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'origin' | 'repeated'>
-
-/**
- * The report as written to a folder together with its plan. Its command and its test name the plan by its token, or by
- * the file that it was read from. If it has neither, they name the copy of the plan in the folder.
- */
-export function reportIn(folder: string, { model, token, home, file, origin, repeated }: Placeable): ReportModel {
-  const {
-    verdict: { anomaly },
-    reproduce,
-  } = model
-  const config = configOf(home)
-  const test = testOf(home)
-  const lines = reproduceLines({
-    home,
-    origin,
-    target: token ?? file ?? join(folder, PLAN_FILE),
-    file: join(folder, PLAN_FILE),
-    anomaly,
-    expect: reproduce.expect,
-    point: reproduce.point,
-  })
-  return {
-    ...model,
-    reproduce: {
-      ...reproduce,
-      ...(repeated === undefined &&
-        (model.realKafka === undefined ? lines : confirmLines(folder, home, model.realKafka.address !== undefined))),
-      ...(config !== undefined && { config: relative(folder, config) }),
-      ...(test && { test }),
-    },
-  }
 }
 
 /**

@@ -17,6 +17,9 @@ export interface ThreadTimes {
 /** A thread that uses less than this part of a processor is blocked, as in `Atomics.wait`. */
 const BLOCKED_BELOW = { thread: 0.01, process: 0.05 }
 
+/** Code that polls uses little of a processor, and must still reach its limit. So this part of all time counts. */
+export const LEAST_SHARE = 1 / 40
+
 const inMs = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1_000
 
 /** Node tells it from 22.19 on. Before that, only Linux does. */
@@ -61,7 +64,9 @@ export class SpentTime {
     const { tickMs, last = times } = this
     this.last = times
     if (times === undefined || last === undefined) return (this.blockedMs += tickMs)
-    this.sumMs += times.busyMs - last.busyMs + Math.min(tickMs, times.idleMs - last.idleMs)
+    // The time of several threads may grow faster than one thread can compute.
+    const busyMs = Math.min(times.busyMs - last.busyMs, times.isExact ? Infinity : tickMs)
+    this.sumMs += Math.max(LEAST_SHARE * tickMs, busyMs + Math.min(tickMs, times.idleMs - last.idleMs))
     this.blockedMs = isBlocked(last, times, tickMs) ? this.blockedMs + tickMs : 0
     return Math.max(this.sumMs, this.blockedMs)
   }

@@ -1,7 +1,8 @@
 /** Limits for users' code that runs outside the simulation. They count the thread's own time (thread-time.ts). */
 import { clearInterval, setInterval } from 'node:timers'
 import { createContext, Script } from 'node:vm'
-import { isBlocked, SpentTime, threadTimes } from './thread-time.ts'
+import { PULSE } from './pulse.ts'
+import { isBlocked, LEAST_SHARE, SpentTime, threadTimes } from './thread-time.ts'
 
 const RUN = new Script('run()')
 const TIMED_OUT = 'ERR_SCRIPT_EXECUTION_TIMEOUT'
@@ -29,6 +30,7 @@ function runForWallTime<T>(wallMs: number, run: () => T): T {
  * @throws an error that `isTimeout` accepts
  */
 export function runWithin<T>(limitMs: number, run: () => T): T {
+  const longestMs = limitMs / LEAST_SHARE
   for (let wallMs = MARGIN * limitMs; ;) {
     const before = threadTimes()
     try {
@@ -36,8 +38,10 @@ export function runWithin<T>(limitMs: number, run: () => T): T {
     } catch (error) {
       const after = threadTimes()
       const busyMs = after.busyMs - before.busyMs
-      if (!isTimeout(error) || busyMs >= limitMs || isBlocked(before, after, wallMs)) throw error
-      wallMs *= (MARGIN * limitMs) / busyMs
+      if (!isTimeout(error) || busyMs >= limitMs || wallMs >= longestMs || isBlocked(before, after, wallMs)) throw error
+      wallMs = Math.min(longestMs, (wallMs * MARGIN * limitMs) / busyMs)
+      // The ended call must not count towards the limit of the whole thread.
+      PULSE.publish(undefined)
     }
   }
 }

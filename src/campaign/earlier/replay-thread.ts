@@ -28,9 +28,22 @@ export class ReplayThread {
 
   /** @returns a sentence if the replay has no result */
   async replay(job: ReplayJob, signal: AbortSignal): Promise<ReplaySummary | string> {
+    let failed: ReplaySummary | undefined
+    const result = await this.run(job, signal, message => {
+      const { beforeReport } = Object(message) as { beforeReport?: ReplaySummary }
+      failed = beforeReport ?? failed
+      return beforeReport === undefined
+    })
+    // A failure stays one if its report does not finish.
+    return typeof result === 'string' ? (failed ?? result) : result
+  }
+
+  private async run(job: ReplayJob, signal: AbortSignal, isResult: (message: object) => boolean) {
     const worker = (this.worker ??= new Worker(SCRIPT).on('error', () => void this.close()))
     worker.postMessage(job)
-    const outcome = await outcomeOfJob<ReplaySummary | string>(worker, { signal, watch: watchThread }).catch(String)
+    const outcome = await outcomeOfJob<ReplaySummary | string>(worker, { signal, isResult, watch: watchThread }).catch(
+      String,
+    )
     if (typeof outcome !== 'string' && outcome.end === 'result') return outcome.result
     await this.close()
     if (typeof outcome === 'string') return outcome

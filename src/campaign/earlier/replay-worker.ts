@@ -15,7 +15,7 @@ import { reportFileUses, WATCHED_THREADS } from '../subjects/simulation/executor
 import { summaryOf } from '../subjects/trial-summary.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
-import { unshrunk } from '../../trial/shrink-failure.ts'
+import { type FailedTrial, unshrunk } from '../../trial/shrink-failure.ts'
 import type { ReplayJob, ReplaySummary } from './replay-thread.ts'
 
 async function replayStored(job: ReplayJob): Promise<ReplaySummary> {
@@ -28,7 +28,15 @@ async function replayStored(job: ReplayJob): Promise<ReplaySummary> {
   const found = { seed, token, origin, workload: job.workload, build: '', hasPassed: false }
   const reproduction = await reproductionOfSeed(found, workloads, () => {})
   const { workload } = reproduction
-  const { run, hasMissedFaults = false } = await replayPin(reproduction, { home: homeOf(workloads[0]!, configFile) })
+  const home = homeOf(workloads[0]!, configFile)
+  const onFailure = (failed: FailedTrial): void => {
+    if (!job.switches.failOnClusterBug && besideClusterBugs(failed.result) !== undefined) return
+    const failure = unshrunk(failed)
+    const summary = { seed, workload: job.workload, ...summaryOf(failed.result, performance.now() - started) }
+    const verdict: ReplaySummary = { ...summary, failure, reported: withoutReport(failure, workload, home) }
+    parentPort?.postMessage({ beforeReport: verdict })
+  }
+  const { run, hasMissedFaults = false } = await replayPin(reproduction, { home, onFailure })
   const { plan, result, finding } = run
   const beside = job.switches.failOnClusterBug ? undefined : besideClusterBugs(result)
   const summary = { seed, workload: job.workload, ...summaryOf(result, performance.now() - started), ...beside }

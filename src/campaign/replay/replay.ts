@@ -19,7 +19,8 @@ export async function replay(
     asService(workload)?.setup?.allow(settings.switches)
     const guard = isShipped(workload) ? undefined : guardThread()
     guard?.begins(`the replay of ${workload.name}`)
-    return simulate(target.reproduction, settings, output).finally(guard?.end)
+    const onFound = (anomaly: string) => guard?.begins(`the replay of ${workload.name}, which has found ${anomaly}`)
+    return simulate(target.reproduction, { ...settings, onFound }, output).finally(guard?.end)
   }
   // The runtime for real processes takes a while to load.
   const { replayLibrary, replayService } = await import('./real-processes.ts')

@@ -21,6 +21,8 @@ export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' 
   /** What a test expects: `valid` or an anomaly. A plan then gets a report only if it fails the test. */
   readonly expect?: string
   readonly switches: Switches
+  /** Called with the anomaly of a failing plan, before it is explained. */
+  readonly onFound?: (anomaly: string) => void
   /** A service that the command line defines, and the words that define it. */
   readonly ownService?: { readonly workload: Workload; readonly words: readonly string[] } | undefined
   /** The flags of `trial client`. No command is ever taken from a token or a stored run. */

@@ -66,6 +66,7 @@ async function runKeepingVerdict(
   const onFailure = (found: FailedTrial): void => {
     if (besideClusterBugs(found.result) !== undefined) return
     failed = found
+    settings.onFound?.(found.finding.anomaly)
     if (found.finding.anomaly !== settings.expect) progress.found(found.finding, found.plan)
   }
   try {

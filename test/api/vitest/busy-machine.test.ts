@@ -146,6 +146,13 @@ it('a long search for the cause shows its progress, after the verdict', LONG, as
   expect(stderr).toMatch(/^found duplicate-id[^]*^looking for the cause of a failure$/m)
 })
 
+it('an earlier failure still fails although its report ends the thread', LONG, async () => {
+  const cwd = inEachStory('process.exit(3)')
+  await trialInNewProcess(cwd, ...RUN)
+  const { code, stdout, stderr } = await trialInNewProcess(cwd, 'run', '--seeds', '1', '--jobs', '1', '-x', '1')
+  expect([code, stdout + stderr]).toEqual([1, expect.stringContaining('1 earlier failure: 1 still failing')])
+})
+
 it('an error in the explanation changes the verdict neither of a campaign nor of a replay', LONG, async () => {
   const cwd = inEachStory("defineService({ name: 'unusable' })")
   const ran = await trialInNewProcess(cwd, ...RUN)

@@ -43,6 +43,8 @@ const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone
 console.log(JSON.stringify({ hours: [...hours, hour()], zone, changed: changed.map(String), listeners: listeners() === listened }))`
 
 const SERVICE = [
+  `const inContext = (await import('node:vm')).runInNewContext("new Date(0).getHours() + ' ' + new Date(1970, 0, 1) / -3_600_000")`,
+  `if (inContext !== process.env.HOUR) return 'wrong'`,
   `if (new Date(0).getHours() + ' ' + new Date(1970, 0, 1).getTime() / -3_600_000 !== process.env.HOUR) return 'wrong'`,
   `BigInt.prototype.toJSON = () => ''`,
   `new Function('undeclared = 1')()`,

@@ -88,5 +88,7 @@ it('fails a valid trial whose probe finds a violation within the bounds', LONG, 
   const { verdict, failure, conditions } = await run(jobAt(turn))
   for (const one of ifHanging) expect(one.conditions?.gaps?.map(({ result }) => result)).toContain('not-run')
   expect([ifHanging[0]?.verdict, verdict]).toEqual(['valid', 'invalid'])
+  // Once the probe has failed, a later run that hangs leaves the trial with its failure.
+  expect([ifHanging.at(-1)?.verdict, ifHanging.at(-1)?.failure?.finding.anomaly]).toEqual(['invalid', 'never-handled'])
   expect([failure?.plan.conditions, conditions?.risks]).toEqual([{ backlog: 40 }, []])
 })

@@ -112,7 +112,7 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
     return { ...job, ...summaryOf(trial.result, performance.now() - started), ...trial.more }
   } catch (error) {
     const why = reasonOf(error)
-    if (failed === undefined)
+    if (failed?.failure === undefined)
       return withLength({ ...withoutResult(job, performance.now() - started), ...begun, ...why })
     const detail = why.crash === undefined ? '' : `: ${why.crash.split('\n')[0]}`
     return withLength({ ...without(failed, ['early']), unexplained: { why: why.reason + detail } })

@@ -17,6 +17,7 @@ import { firstBad, type TrialResult, whyUnknown } from '../../../trial/trial-res
 import { planOfSeed, wasInjected } from '../../../trial/users/scenario-trial.ts'
 import { reducedConditionsOf, unmetConditions } from '../../../trial/users/unmet-conditions.ts'
 import type { WorkerOptions } from './options.ts'
+import type { ListedRun } from '../../../plan/conditions/run-list.ts'
 import type { ProbeRun, ProbeVerdict } from '../../../plan/conditions/risk-search.ts'
 import { addCodeCounts, type CodeCounts } from '../../../base/runtime/code-counts.ts'
 import type { TrialChoice } from '../../../plan/generate-options.ts'
@@ -48,7 +49,9 @@ function verdictOf(trial: Omit<FailedTrial, 'finding'>): ProbeVerdict {
   return reason === undefined ? { anomalies } : { anomalies, reason, isMissed: true }
 }
 
-const keyOf = ({ choice, draw }: ProbeRun): string => JSON.stringify([choice, draw])
+type ProbeName = Pick<ListedRun, 'choice' | 'draw'>
+
+const keyOf = ({ choice, draw = 0 }: ProbeName): string => JSON.stringify([choice, draw])
 
 function whyMissed({ plan, workload, result }: Omit<FailedTrial, 'finding'>): string | undefined {
   const bug = firstBad(result)
@@ -125,6 +128,13 @@ export class ProbeRuns {
     } catch (error) {
       return { anomalies: [], ...reasonOfError(error), command: this.commandOf(run) }
     }
+  }
+
+  /** The first violation of a probe that has run. */
+  failureOf(run: ProbeName): FailedTrial | undefined {
+    const trial = this.failed.get(keyOf(run))
+    const finding = trial && violationsIn(trial.result)[0]
+    return finding && { ...trial, finding }
   }
 
   addedTo(summary: TrialSummary): TrialSummary {

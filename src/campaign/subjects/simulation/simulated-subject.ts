@@ -95,6 +95,7 @@ export class SimulatedSubject implements Subject<number> {
       onShrunk: summary => options.onShrunk?.(summary),
       onResult: summary => {
         this.learnLength(summary)
+        this.untold.delete(summary.index)
         if (!this.isScheduled(summary.index) && summary.isAbandoned === true) return this.skip(summary.index)
         if (this.postponed.isRunning(summary.index)) return this.postponed.finish(summary.index, summary)
         if (summary.isAbandoned === true) return

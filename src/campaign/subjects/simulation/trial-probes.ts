@@ -27,6 +27,8 @@ export class TrialProbes {
   private readonly paths: ErrorPaths
   private readonly runs: ProbeRuns
   private hasRunShare = false
+  /** The first required probe that has failed. The trial ends with it if no later run does. */
+  private failing: CheckedRun | undefined
 
   constructor(scheduled: Scheduled, context: ServiceTrialContext) {
     const { job, options, workload, checkOptions } = context
@@ -56,7 +58,8 @@ export class TrialProbes {
       notTried,
     })
     if (own.failed !== undefined) return finished(own)
-    if (checkOptions.isInterrupted?.() === true) return undefined
+    this.recordFailure(own)
+    if (checkOptions.isInterrupted?.() === true) return this.failing && finished(this.failing)
     // The deciding run takes the place of the trial's own, so that it is shrunk and reported. An error has no report.
     const deciding = list.first('failure') ?? list.first('unknown')
     if (deciding === undefined || deciding.reasonCode === 'trial-error')
@@ -82,7 +85,10 @@ export class TrialProbes {
       this.prepareForHang(own, { ...run, result: 'unknown' })
       return this.runs.run(run)
     }
-    const onRisk = async (risk: FoundRisk): Promise<void> => void list.risks.push(await this.runs.riskOf(risk))
+    const onRisk = async (risk: FoundRisk): Promise<void> => {
+      this.prepareForHang(own)
+      list.risks.push(await this.runs.riskOf(risk))
+    }
     const { points } = await sweptPoints(workload, options)
     const search = new RiskSearch(list, execute)
     this.prepareForHang(own)
@@ -97,12 +103,25 @@ export class TrialProbes {
     await this.paths.test({ points, faults: sweptFaults(options.generate), facts, list, execute, onRisk })
   }
 
+  private recordFailure(own: CheckedRun): void {
+    const { list, host, options, workload } = this.context
+    const entry = (this.failing ?? own.failed) === undefined ? list.first('failure') : undefined
+    const failed = entry && this.runs.failureOf(entry)
+    if (entry === undefined || failed === undefined) return
+    const run = { seed: this.runs.seedOf(entry), choice: this.runs.choiceOf(entry) }
+    const summary = { ...own.summary, verdict: 'invalid' } as const
+    const { plan, result } = failed
+    this.failing = { ...run, plan, result, failed, summary, origin: originOf(run, options, workload) }
+    host.onVerdict?.(summaryOfOutcome(outcomeOf(this.failing), this.context))
+  }
+
   /** A thread that hangs cannot report, so the campaign is told beforehand what the trial then ends with. */
   private prepareForHang(own: CheckedRun, ...next: RunEntry[]): void {
     const { list, host } = this.context
+    this.recordFailure(own)
     const lost = [...next, { ...NOT_RUN, name: 'further conditions and faults in error handling' }]
     const entries = [...list.entries, ...lost.map(one => list.entryOf({ ...one, ...DID_NOT_END }))]
-    host.onProbe?.(summaryOfOutcome(outcomeOf(this.withVerdict(own, entries)), this.context, entries))
+    host.onProbe?.(summaryOfOutcome(outcomeOf(this.failing ?? this.withVerdict(own, entries)), this.context, entries))
   }
 
   /** A trial is only valid if each of its required runs is. */

@@ -115,7 +115,9 @@ export class TrialStages {
 
   /** Tells the campaign of a failure before any further run. */
   record(run: CheckedRun): void {
-    this.context.host.onVerdict?.(summaryOfOutcome(outcomeOf(run), this.context))
+    const summary = summaryOfOutcome(outcomeOf(run), this.context)
+    // A cluster bug decides nothing about the user's code.
+    if (summary.failure !== undefined) this.context.host.onVerdict?.(summary)
   }
 
   /** Tells the campaign of the failure, and waits to hear whether an earlier trial has had an equal one. */

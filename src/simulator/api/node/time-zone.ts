@@ -34,7 +34,7 @@ export class TimeZone {
   }
 
   private constructor(variable: string) {
-    const name = variable.replace(/^:/, '')
+    const name = variable.replace(/^:?(?:.*\/zoneinfo\/)?/, '')
     const fixed = name.replace(FIXED_HOURS, (_, sign = '+', hours) => `Etc/GMT${sign}${hours}`)
     this.offsets = name === DEFAULT_TIME_ZONE ? undefined : (offsetsIn(name) ?? offsetsIn(fixed))
     this.id = this.offsets?.resolvedOptions().timeZone ?? DEFAULT_TIME_ZONE

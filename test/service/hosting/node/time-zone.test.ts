@@ -48,6 +48,7 @@ it.each(['UTC', 'America/New_York', 'Australia/Lord_Howe', 'Asia/Kathmandu', ':A
 it.each([
   ['EST5', 300],
   ['GMT-3', -180],
+  ['/usr/share/zoneinfo/Asia/Tokyo', -540],
   ['No/Where', 0],
 ])('has the offset of Node with TZ=%s', async (timeZone, offset) => {
   expect(await inTimeZone(timeZone, async () => new Date(0).getTimezoneOffset())).toBe(offset)

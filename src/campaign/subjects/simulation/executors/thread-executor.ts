@@ -123,7 +123,7 @@ class WorkerLoop {
   /** The job that the next worker runs again. */
   private repeated: CampaignJob | undefined
   /** Another thread has worked while this one was sampled. */
-  private hasHadCompany = false
+  private haveOthersWorked = false
   /** The result of the current job, while its probe runs. */
   private beforeProbe: TrialSummary | undefined
   private begun: Pick<TrialSummary, 'origin'> = {}
@@ -235,7 +235,7 @@ class WorkerLoop {
 
   private readonly onStuck = ({ reason, loopsAt, isExact }: Stuck): void => {
     const loss = { ...coded('client-stuck', reason), ...(loopsAt !== undefined && { endsCampaign: true as const }) }
-    if (isExact || !this.hasHadCompany) this.giveUp(loss)
+    if (isExact || !this.haveOthersWorked) this.giveUp(loss)
     else this.repeatAlone(loss).catch(this.fail)
   }
 
@@ -249,7 +249,7 @@ class WorkerLoop {
       if (!isInterrupted && (host.isStopped?.() !== true || this.mayShrink !== undefined)) this.repeated = job
       else {
         ALONE.endTurn(this)
-        if (!isInterrupted || this.failed !== undefined) host.onResult(this.lostTrial(loss))
+        if (!isInterrupted || this.failed !== undefined) host.onResult(this.summaryAfter(loss))
       }
       this.launch()
     })
@@ -278,8 +278,8 @@ class WorkerLoop {
 
   private lookForHang(stillMs: number): void {
     if (this.job === undefined || stillMs < SAMPLED_AFTER_MS || isInspected()) return this.endSampling()
-    if (this.stopSampling === undefined) this.hasHadCompany = false
-    this.hasHadCompany ||= !ALONE.isAlone(this)
+    if (this.stopSampling === undefined) this.haveOthersWorked = false
+    this.haveOthersWorked ||= !ALONE.isAlone(this)
     this.stopSampling ??= watchThread(this.worker.threadId, this.onStuck, this.loop.limits)
   }
 
@@ -313,12 +313,12 @@ class WorkerLoop {
   private giveUp(loss: Loss): void {
     this.leave()
     ALONE.endTurn(this)
-    this.loop.host.onResult(this.lostTrial(loss))
+    this.loop.host.onResult(this.summaryAfter(loss))
     this.failed = undefined
     void this.discard().then(() => this.launch(), this.reject)
   }
 
-  private lostTrial(loss: Loss): TrialSummary {
+  private summaryAfter(loss: Loss): TrialSummary {
     const { beforeProbe, failed, isTracing } = this
     if (failed === undefined) return beforeProbe ?? { ...withoutResult(this.job!, 0), ...this.begun, ...loss }
     const unexplained = { why: loss.reason!, isUntraceable: isTracing && beforeProbe === undefined }

@@ -4,18 +4,21 @@
  */
 import * as realV8 from 'node:v8'
 import * as realVm from 'node:vm'
+import { replaceLocaleFunctions } from '../../../../simulator/api/node/locale.ts'
+import { withoutZone } from '../../../../simulator/api/node/time-zone.ts'
 import type { Incarnation } from '../incarnation.ts'
 import { dynamicCodeOf } from './dynamic-code.ts'
 import type { Parts } from './parts.ts'
 import { refuse } from './refuse.ts'
 
 const HEAP = 2 ** 25
+const WITH_LOCALE = ['Date', 'Number', 'BigInt', 'String', 'Intl']
 
-/** Gives a new context the clock and random numbers of the service. */
-const PREPARE = `(now, random) => {
+/** Gives a new context the clock, time zone and random numbers of the service. */
+const PREPARE = `(now, random, withoutZone) => {
   const RealDate = Date
   const VirtualDate = function (...given) {
-    const values = given.length === 0 ? [now()] : given
+    const values = given.length === 0 ? [now()] : withoutZone(given)
     return new.target ? Reflect.construct(RealDate, values, new.target) : new RealDate(now()).toString()
   }
   VirtualDate.prototype = RealDate.prototype
@@ -63,8 +66,11 @@ function v8Of(incarnation: Incarnation, { clocks: { withOwnDates } }: Parts) {
 function vmOf(incarnation: Incarnation, { clocks, randomSource }: Parts) {
   const dynamic = dynamicCodeOf(incarnation.scope!)
   const prepare = <T extends object>(context: T): T => {
-    const code = realVm.runInContext(PREPARE, context) as (now: () => number, random: () => number) => void
-    code(clocks.Date.now, randomSource.random)
+    // A class that the service has put into the context is not the context's to change.
+    const own = (name: string): unknown => realVm.runInContext(name, name in context ? realVm.createContext() : context)
+    replaceLocaleFunctions(Object.fromEntries(WITH_LOCALE.map(name => [name, own(name)])) as typeof globalThis)
+    const code = realVm.runInContext(PREPARE, context) as (...given: unknown[]) => void
+    code(clocks.Date.now, randomSource.random, withoutZone)
     return context
   }
   const createContext = (given: object = {}, options?: realVm.CreateContextOptions): realVm.Context =>
