@@ -43,6 +43,8 @@ it.each<[Files, object]>([
   [{ '.nvmrc': '24', 'package.json': '{ "engines": { "node": ">=20" } }' }, { 'node-version-file': '.nvmrc' }],
   [{ 'package.json': '{ "engines": { "node": "^24" } }' }, { 'node-version-file': 'package.json' }],
   [{ 'package.json': '{ "engines": { "npm": "^10" } }' }, { 'node-version': 22 }],
+  [{ '.nvmrc': 'v20.11.0\n' }, { 'node-version': 22 }],
+  [{ 'package.json': '{ "engines": { "node": "18.x" } }' }, { 'node-version': 22 }],
 ])('takes the version of Node from %j', (files, version) => {
   expect(workflowIn(files).steps[1]!.with).toEqual({ ...version, 'package-manager-cache': false })
 })

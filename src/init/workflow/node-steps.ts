@@ -30,14 +30,24 @@ const setupNode = (inputs: WorkflowStep['with'], file?: string): WorkflowStep =>
   with: { ...(file === undefined ? { 'node-version': 22 } : { 'node-version-file': file }), ...inputs },
 })
 
-/** Finds the nearest file that names the project's version of Node. setup-node reads `engines` from package.json. */
+/** Finds the nearest file that names the project's version of Node, unless Kafka Trial cannot run on that. */
 function versionFileOf(checkout: Checkout, folders: readonly string[]): string | undefined {
-  const named = (name: string): string[] => folders.map(at => posix.join(at, name))
-  const hasEngine = (path: string): boolean => 'node' in Object(readJson(checkout.project, path)?.['engines'])
-  return (
-    [...named('.nvmrc'), ...named('.node-version')].find(path => exists(checkout, path)) ??
-    named('package.json').find(hasEngine)
-  )
+  const { project } = checkout
+  const versionIn = (path: string): unknown =>
+    path.endsWith('.json') ? Object(readJson(project, path)?.['engines']).node : project.text(path)
+  const file = folders
+    .flatMap(at => ['.nvmrc', '.node-version', 'package.json'].map(name => posix.join(at, name)))
+    .find(path => versionIn(path) !== undefined)
+  return file !== undefined && isSupported(String(versionIn(file))) ? file : undefined
+}
+
+/** Tells whether the newest version in a range is 20.19, 22.12 or newer. Names such as `lts/iron` are not looked up. */
+function isSupported(range: string): boolean {
+  const [, operator, major, minor] =
+    /^(>=?|\^|)\s*[~v]?(\d+)(?:\.(\d+))?\S*$/.exec(range.split('||').at(-1)!.trim()) ?? []
+  if (operator?.startsWith('>') === true || Number(major) > 22) return true
+  const oldest = { 20: 19, 22: 12 }[Number(major)]
+  return oldest !== undefined && (operator === '^' || minor === undefined || Number(minor) >= oldest)
 }
 
 /**
