@@ -82,13 +82,15 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
   [/\b(?:uuid_short|uuid_v[47]|sys_guid|random_bytes)(?=\s*\()/i, 'use UUID() or RAND(), which repeat'],
   [/^\s*(?:load\s+(?:data|xml)|xa|kill|shutdown|restart|install|create\s+event)\b/i, OF_SERVER],
   [/\binto\s+(?:out|dump)file\b|\bload_file(?=\s*\()/i, OF_SERVER],
+  // Every account may run these, so an error would lead the service where it never goes in production.
+  [/^\s*show\s+(?:global\s+|session\s+)?status\b|\b(?:processlist|is_used_lock)\b/i, OF_SERVER],
   [/(?<=\b(?:update|mode)\s+)wait(?=\s+\d)/i, 'set innodb_lock_wait_timeout, which counts virtual time'],
 ]
 
-/** These read the state of the real server, which differs between runs. */
+/** These read the state of the real server, which differs between runs, and need a privilege. */
 const SERVER_STATE = [
-  /^\s*show\s+(?:full\s+|global\s+|session\s+)?(?:processlist|status|engine|master|binary|binlog)\b/i,
-  /\b(?:processlist|innodb_trx|is_used_lock)\b/i,
+  /^\s*show\s+(?:engine|master|binary|binlog)\b/i,
+  /\binnodb_trx\b/i,
   // The variable `@@performance_schema` stays allowed, because Connector/J reads it when it connects.
   /(?<!@@|\bas\s+)\bperformance_schema\b/i,
 ]

@@ -79,7 +79,7 @@ describe('a single statement in MySQL', LONG, () => {
   })
 
   it("gets an ordinary error for the server's state, after which a library such as Flyway goes on", async () => {
-    const probes = ['select * from performance_schema.global_variables', 'show status', 'show processlist']
+    const probes = ['select * from performance_schema.global_variables', 'show master status']
     const { notes, responses } = await runSessions([...probes, 'insert into notes (value) values (7)'])
     const denied = mysql.errorPayload(1227, '42000', 'Access denied').toString('hex')
     expect([responses.split(denied).length - 1, notes]).toEqual([probes.length, [7]])
