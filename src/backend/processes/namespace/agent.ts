@@ -24,7 +24,7 @@ const servers = new Map<number, Server>()
 /** The path of nft. It is set once the nftables rules are installed. */
 let nft: string | undefined
 /** The path of the tool that sets the host name, which Node cannot do. */
-let hostname: string | undefined
+let hostname: string
 
 const send = (message: AgentMessage, socket?: Socket): void => void process.send!(message, socket, {}, () => {})
 
@@ -64,7 +64,7 @@ const methods: AgentMethods = {
 
   async setHostname(name) {
     names.ownName = name
-    if (hostname !== undefined) runTool(hostname, [name])
+    runTool(hostname, [name])
   },
 
   async listen(ports) {

@@ -4,7 +4,7 @@ import { readlinkSync } from 'node:fs'
 import { onPath } from '../on-path.ts'
 import { runTool } from './run-tool.ts'
 
-const REQUIRED_TOOLS = ['unshare', 'nsenter', 'mount', 'ip'] as const
+const REQUIRED_TOOLS = ['unshare', 'nsenter', 'mount', 'ip', 'hostname'] as const
 
 export const missingTools = (): readonly string[] => REQUIRED_TOOLS.filter(name => onPath([name]) === undefined)
 export const tool = (name: (typeof REQUIRED_TOOLS)[number]): string => onPath([name]) ?? name

@@ -15,7 +15,7 @@ export interface NamespaceOptions {
 interface NamespaceSetup extends NamespaceOptions {
   /** The namespaces of the harness, which the agent must never change. */
   readonly outerNamespaces: readonly string[]
-  readonly tools: { readonly ip: string; readonly nft: string | undefined; readonly hostname: string | undefined }
+  readonly tools: { readonly ip: string; readonly nft: string | undefined; readonly hostname: string }
 }
 
 /** The connection attempts in a namespace that did not reach the harness. */

@@ -53,7 +53,7 @@ export class NamespacePool {
       return unavailable('only Linux has network namespaces', 'run the trial in a Linux virtual machine')
     const [missing] = missingTools()
     if (missing !== undefined)
-      return unavailable(`\`${missing}\` is not installed`, 'install util-linux, iproute2 and nftables')
+      return unavailable(`\`${missing}\` is not installed`, 'install util-linux, iproute2, nftables and hostname')
     const folder = await lastingFolder('probe')
     try {
       const namespace = await Namespace.create(this.options)

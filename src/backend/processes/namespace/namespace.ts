@@ -92,7 +92,7 @@ export class Namespace {
   }
 
   private async setUp(options: NamespaceOptions): Promise<this> {
-    const tools = { ip: tool('ip'), nft: onPath(['nft']), hostname: onPath(['hostname']) }
+    const tools = { ip: tool('ip'), nft: onPath(['nft']), hostname: tool('hostname') }
     try {
       this.acceptsAnyPort = await this.ask('setUp', { ...options, tools, outerNamespaces: ownNamespaces() })
       return this
