@@ -137,8 +137,10 @@ function projectOf(folder: string): string {
   return found
 }
 
+const SUBMODULE = /\.git\/(?:worktrees\/[^/]+\/)?modules\//
+
 /** In a work tree and in a submodule, `.git` is a file. A submodule is only a part of its project. */
 function isClone(git: string): boolean {
   const stats = statSync(git, { throwIfNoEntry: false })
-  return stats !== undefined && (stats.isDirectory() || !readFileSync(git, 'utf8').includes('/modules/'))
+  return stats !== undefined && (stats.isDirectory() || !SUBMODULE.test(readFileSync(git, 'utf8')))
 }

@@ -114,12 +114,19 @@ export const OWN_SETTINGS: ReadonlyMap<string, string> = new Map([
   ['prepareStackTrace', 'prepareStackTrac$'],
 ])
 
+/**
+ * V8 ignores this fraction of a limit. It marks one that includes the hidden frames, because a service can read the
+ * real limit by destructuring `Error`, and assign it again later.
+ */
+const RAISED = 0.5
+const isRaised = (limit: number): boolean => limit % 1 === RAISED
+
 /** Sets `Error.stackTraceLimit` as a service sees it. */
 function limitStacks(limit: number): void {
-  Error.stackTraceLimit = limit > 0 ? limit + HIDDEN_CALLS : limit
+  Error.stackTraceLimit = limit > 0 && !isRaised(limit) ? Math.floor(limit) + HIDDEN_CALLS + RAISED : limit
 }
 
-const shownLimit = (): number => Error.stackTraceLimit - (Error.stackTraceLimit > HIDDEN_CALLS ? HIDDEN_CALLS : 0)
+const shownLimit = (): number => Error.stackTraceLimit - (isRaised(Error.stackTraceLimit) ? HIDDEN_CALLS + RAISED : 0)
 
 /** Installs the stack formatter. `running` returns undefined unless a service is running. */
 export function prepareStacks(running: () => StackOwner | undefined, reader?: StackReader): void {
@@ -132,7 +139,9 @@ export function prepareStacks(running: () => StackOwner | undefined, reader?: St
     if ('message' in error) reader?.(titleOf(error), frames)
     findFilesWith(owner.mounts.existing)
     const shown = frames.filter((_, index) => isShown(frames, index)).slice(0, shownLimit())
-    const format = typeof owner.formatStack === 'function' ? owner.formatStack : formatted
+    // A service that destructures `Error` gets this function, and may assign it again.
+    const own = owner.formatStack
+    const format = typeof own === 'function' && own !== prepare ? own : formatted
     return format(
       error,
       shown.map(frame => asSeen(frame, owner)),

@@ -93,6 +93,13 @@ print(file, fs.existsSync(file), require(file)('1s'), fs.readdirSync('/mnt/1'))`
   expect(await output(program, { project })).toEqual(['/mnt/1/node_modules/ms/index.js true 1000 ["node_modules"]'])
 })
 
+it("does not mount the folder of a linked file, which may be the user's home", async () => {
+  const project = clone()
+  symlinkSync(join(clone(), 'common.cjs'), join(project, 'linked'))
+  const program = "const fs = require('fs'); print(fs.realpathSync('linked'), fs.existsSync('/mnt'))"
+  expect(await output(program, { project })).toEqual(['/app/linked false'])
+})
+
 it('ends the project at its clone, whatever lies above it', () => {
   const project = clone('service')
   writeFileSync(join(project, '..', 'package.json'), '{}')

@@ -95,6 +95,14 @@ const PROBES = {
     [zlib.gzipSync('x'), await util.promisify(zlib.gzip)('x'), await buffer(zlib.createGzip().end('x'))].map(bytes =>
       bytes.toString('hex'),
     ),
+  'restored settings': () => {
+    const { prepareStackTrace, stackTraceLimit } = Error
+    Error.stackTraceLimit = 0
+    Error.prepareStackTrace = () => ''
+    Error.stackTraceLimit = stackTraceLimit
+    Error.prepareStackTrace = prepareStackTrace
+    return [Error.stackTraceLimit, nested(20).length]
+  },
   zone: () => [new Date(0).toString(), (1234.5).toLocaleString()],
 }
 

@@ -168,7 +168,8 @@ export class Overlay {
 
   realPath(path: string): string {
     const real = this.onHost(path)
-    return real === undefined ? path : this.mounts.seen(realpathSync(real))
+    // Mounting the target of a link would show all that lies beside it.
+    return (real && this.mounts.known(realpathSync(real))) ?? path
   }
 
   /** Syncs the file and its directory entry, which takes virtual time. */
