@@ -95,7 +95,7 @@ export interface SinkCoverage {
   /** The sink has a total, or equal rows without an id, so a repeat may have hidden a loss. */
   readonly canHideLoss?: true
   readonly compared: readonly string[]
-  readonly uncompared: readonly { readonly column: string; readonly reason: UncomparedReason }[]
+  readonly uncompared: readonly { readonly column: string; readonly reason?: UncomparedReason }[]
 }
 
 /** A kind of write that a run of a service has sent. */

@@ -1,7 +1,6 @@
 /** The lines of `--reporter jsonl` and of campaign files. */
 import * as z from 'zod/mini'
-import { VALUE_EXEMPTIONS } from '../../checkers/exemptions.ts'
-import { count, nullOr, text, wholeNumber } from '../base/schema.ts'
+import { count, nullOr, text } from '../base/schema.ts'
 import { foundSchema, recordSchema } from './fleet/result-schemas.ts'
 import { SEARCHES } from './subjects/simulation/search/blocks.ts'
 
@@ -72,16 +71,10 @@ const sweepSchema = z.object({
   untried: z.optional(names),
   programsWithoutFaults: z.optional(names),
   requiredOfShards: z.optional(names),
-  network: z.object({ kind: text, refused: objects, unusedDatabases: names }),
+  network: z.object({ kind: text, refused: z.optional(objects), unusedDatabases: z.optional(names) }),
 })
 
-const uncomparedReason = z.enum(Object.keys(VALUE_EXEMPTIONS))
-const coverageSchema = z.object({
-  sink: z.string(),
-  reason: z.optional(uncomparedReason),
-  compared: names,
-  uncompared: z.array(z.object({ reason: uncomparedReason })),
-})
+const coverageSchema = z.object({ sink: z.string(), compared: names, uncompared: objects })
 const UNDER_CONDITIONS = { conditions: z.object({}) }
 
 /** Unlike a record from Redis, it may be of real processes, or name conditions and reason codes of another version. */

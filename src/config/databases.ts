@@ -109,7 +109,7 @@ const FACTS = {
     variable: 'REDIS_URL',
     products: ['redis', 'valkey'],
     socketFolders: ['redis', 'valkey'],
-    inVariables: /REDIS(?![A-Z]*(?:COVER|TRIB))|VALKEY/,
+    inVariables: /REDIS(?!COVER|TRIB)|VALKEY/,
     images: ['redis', 'valkey'],
     drivers: /^(?:aio|io)?redis(?:$|\.)|go-redis|redigo|data-redis|jedis|lettuce|redisson/,
     nodePackages:

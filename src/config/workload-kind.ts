@@ -33,4 +33,5 @@ export const hasUserCode = isOneOf('script', 'service', 'module', 'command')
 export const hasSimulatedUserCode = isOneOf('script', 'service', 'module')
 
 /** Its clients run `async` code through the edge. */
-export const isAsync = isOneOf('script', 'service', 'module', 'command', 'library')
+export const isAsync = <W extends HasKind>(workload: W): workload is W & HasKind<Exclude<WorkloadKind, 'built-in'>> =>
+  workload.kind !== 'built-in'

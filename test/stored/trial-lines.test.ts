@@ -7,7 +7,7 @@ import { storedCampaign } from '../../src/campaign/campaign-state.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import { MergedFiles } from '../../src/campaign/merge-files.ts'
 import { readRecord, valueOf } from '../../src/campaign/trial-record.ts'
-import { uncomparedParts } from '../../src/trial/users/sink-coverage.ts'
+import { coverageLines, uncomparedParts } from '../../src/trial/users/sink-coverage.ts'
 import { warningTexts } from '../../src/trial/users/notes.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { damagedCopies } from './damage.ts'
@@ -71,7 +71,7 @@ it('an earlier failure does not count for a trial that a killed campaign lacks',
 })
 
 it('a sweep of a version without isolation had an open network', () => {
-  expect(readRecord({ ...BARE, index: -1, pass: PASS }, 'line 1').trial.pass?.network?.kind).toBe('open')
+  expect(readRecord({ ...BARE, index: -1, pass: PASS }, 'line 1').trial.pass?.network).toEqual({ kind: 'open' })
 })
 
 it('a sink that version 0.7.0 left out for a reason of its own is listed as not compared', () => {
@@ -79,6 +79,17 @@ it('a sink that version 0.7.0 left out for a reason of its own is listed as not 
   const { trial } = readRecord({ ...BARE, sideEffects: { records: 1, places: [], state } }, 'line 1')
   expect(uncomparedParts(trial.sideEffects!.state!)).toEqual(['values of POST auth/token (not compared)'])
 })
+
+it.each(['varies', 'ignored', 'generated', 'batched', 'idle', 'intermediate', 'per-instance', 'undeclared', 'retired'])(
+  'a column that a release left out as %s is listed as not compared',
+  reason => {
+    const state = [
+      { sink: 'table a', role: 'result', method: 'rows', compared: ['id'], uncompared: [{ column: 'at', reason }] },
+    ]
+    const { trial } = readRecord({ ...BARE, sideEffects: { records: 1, places: [], state } }, 'line 1')
+    expect(coverageLines(trial.sideEffects!.state!)[1]).toMatch(/^not compared: at(?: \(.+\))?$/)
+  },
+)
 
 it('warnings of kinds that no longer exist stay warnings', () => {
   const notes = [

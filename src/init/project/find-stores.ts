@@ -16,10 +16,8 @@ export function storesIn(service: FoundService, files: readonly string[]): reado
   const imports = files.flatMap(file => sources.importsOf(file).filter(name => !sources.resolve(name, file)))
   const code = codeOf(service, files)
   // TypeORM, Sequelize, knex and NestJS name their store in an option.
-  const isNamed = (store: StoreName): boolean => {
-    const { dialects } = STORES[store]
-    return dialects === undefined ? usesTransport(code, store.toUpperCase()) : namesDialect(code, ...dialects)
-  }
+  const isNamed = (store: StoreName): boolean =>
+    usesTransport(code, store.toUpperCase()) || (STORES[store].dialects ?? []).some(name => namesDialect(code, name))
   // An ORM may take its dialect from a setting. Then the installed driver shows which database it uses.
   const drivers = usesPostgres(service, files) ? [] : loadedDrivers(service, files)
   return STORE_NAMES.filter(

@@ -2,6 +2,7 @@
 import type { ActionOf } from '../../nemesis/fault.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Target } from '../../nemesis/target.ts'
+import type { DatabaseName } from '../../config/databases.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
 
@@ -48,6 +49,7 @@ function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice 
       return ['sql-error', 'sqlite-write', 'SQLITE_FULL']
     // Each store responds with its own code for these conditions.
     default:
+      protocol satisfies DatabaseName
       if (endsTransaction === true) return ['store-error', 'store-commit', 'closed']
       return kind === 'write'
         ? ['store-error', 'store-write', 'read-only']

@@ -49,8 +49,8 @@ export interface Sweep {
   readonly otherTrials?: Readonly<Record<'bounds' | 'variants' | 'random' | 'withProbes', number>>
   /** A stall that does not count as a failure, because there is no evidence for it or it did not recur. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
-  /** Only of real processes. */
-  readonly network?: NetworkReport
+  /** Every sweep of real processes has it, and no other. Its lists are absent if they were not recorded. */
+  readonly network?: Pick<NetworkReport, 'kind'> & Partial<NetworkReport>
 }
 
 /** `fallback`: isolation was asked for, but the system has no namespaces. `open`: it was not asked for. */

@@ -1,4 +1,5 @@
 /** Lines of `--reporter jsonl` and of campaign files, in which the first versions wrote fewer fields. */
+import { VALUE_EXEMPTIONS } from '../../../checkers/exemptions.ts'
 import { type Fields, isFields } from '../../base/kinds.ts'
 import { count } from '../../base/text/words.ts'
 import { kindAndIndex } from '../stored-index.ts'
@@ -16,7 +17,7 @@ export function migratedLine(line: unknown, replayCommand: (token: string) => st
     campaign,
     ...(typeof index === 'number' && index < 0 && kindAndIndex(index, sweepsIn(campaign, pass))),
     // The first versions could not isolate real processes.
-    ...(isFields(pass) && { pass: { network: { kind: 'open', refused: [], unusedDatabases: [] }, ...pass } }),
+    ...(isFields(pass) && { pass: { network: { kind: 'open' }, ...pass } }),
     ...(isFields(sideEffects) &&
       Array.isArray(sideEffects['state']) && {
         sideEffects: { ...sideEffects, state: sideEffects['state'].map(migratedCoverage) },
@@ -34,11 +35,15 @@ function sweepsIn(campaign: unknown, pass: unknown): number {
   return Array.isArray(named) ? named.length : pass === undefined ? 0 : Infinity
 }
 
-/** Only version 0.7.0 left out the calls that each process makes once. They stay listed as not compared. */
+/** A sink or column stays listed as not compared if its reason no longer exists, such as `per-process` of 0.7.0. */
 function migratedCoverage(coverage: unknown): unknown {
   if (!isFields(coverage)) return coverage
-  const { reason, ...others } = coverage
-  return reason === 'per-process' ? others : coverage
+  const { reason, uncompared, ...others } = coverage
+  return {
+    ...others,
+    ...(Object.hasOwn(VALUE_EXEMPTIONS, String(reason)) && { reason }),
+    ...(Array.isArray(uncompared) && { uncompared: uncompared.map(migratedCoverage) }),
+  }
 }
 
 /** A trial that names no campaign stands for itself, so no other trial can be missing. */

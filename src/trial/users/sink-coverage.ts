@@ -25,6 +25,7 @@ const REMEDIES: Readonly<Record<UncomparedReason, string>> = {
 }
 
 const labelOf = (reason: UncomparedReason): string => VALUE_EXEMPTIONS[reason].label
+const becauseOf = (reason: UncomparedReason | undefined): string => (reason ? ` (${labelOf(reason)})` : '')
 
 function whyUncompared({ method, reason }: Pick<SinkCoverage, 'method' | 'reason'>): string {
   const how = method && COMPARISON_METHODS[method]
@@ -83,9 +84,8 @@ export function coverageLines(entries: readonly SinkCoverage[]): string[] {
   const results = entries.filter(({ role }) => role === 'result')
   const ways = results.map(({ method, reason, compared }) => {
     const how = method === undefined ? 'values not compared' : COMPARISON_METHODS[method]
-    const why = reason === undefined ? '' : ` (${labelOf(reason)})`
     const what = method === undefined ? '' : `: ${shortList(compared) || 'the number of rows'}`
-    return `${entries.length > 1 ? 'in some trials, ' : ''}${how}${why}${what}`
+    return `${entries.length > 1 ? 'in some trials, ' : ''}${how}${becauseOf(reason)}${what}`
   })
   const checked = results.filter(({ method }) => method !== undefined)
   const compared = new Set(checked.flatMap(entry => entry.compared))
@@ -93,8 +93,8 @@ export function coverageLines(entries: readonly SinkCoverage[]): string[] {
     const omitted = checked
       .flatMap(({ uncompared }) => uncompared)
       .filter(({ column }) => compared.has(column) === isSometimesCompared)
-    const parts = sortedGroups(omitted, ({ reason }) => reason).map(
-      same => `${shortList(same.map(({ column }) => column))} (${labelOf(same[0]!.reason)})`,
+    const parts = sortedGroups(omitted, ({ reason = '' }) => reason).map(
+      same => `${shortList(same.map(({ column }) => column))}${becauseOf(same[0]!.reason)}`,
     )
     return parts.length === 0 ? [] : [`${heading}: ${parts.join('; ')}`]
   }

@@ -79,3 +79,12 @@ it('gives Spring either the URI of MongoDB or its host', () => {
     'SPRING_DATA_MONGODB_HOST',
   ])
 })
+
+it.each([
+  ['redisDistributedLockHost', true],
+  ['ConnectionStrings__RedisDistributedCache', true],
+  ['REDISTRIBUTION_HOST', false],
+])('an address on an unusual port in %s leads to Redis: %s', (name, isOfRedis) => {
+  const changed = redirected({ [name]: 'cache.internal:7001' }, { database: undefined, ports: {}, origin: String })
+  expect(changed[name]?.includes('{redis') ?? false).toBe(isOfRedis)
+})
