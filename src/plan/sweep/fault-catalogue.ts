@@ -3,7 +3,7 @@
  * request or its response arrives) at which it can reveal something that it would not reveal elsewhere.
  *
  * A new fault needs its name and its entry here, its simulated form in experiment-faults.ts, and its procedure for real
- * processes in src/trial/process/experiments/fault-procedures.ts. The type check asks for each of them.
+ * processes in src/trial/process/experiments/fault-procedures.ts.
  */
 import type { FaultFamily } from '../../nemesis/faults/define-fault.ts'
 import { type InjectionPoint, inProgram } from '../../config/injection-point.ts'
