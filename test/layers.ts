@@ -58,13 +58,24 @@ export const RULES: readonly Rule[] = [
   {
     name: 'a verdict reads the records of runs, and cannot reach a running trial',
     // The order of the layers keeps `checkers` and `reports` from all of these.
-    folders: ['service/record', 'service/verdict', 'workloads/user/user-result.ts'],
+    folders: [
+      'service/record',
+      'service/verdict',
+      'workloads/user/user-result.ts',
+      'workloads/user/operations/crashes.ts',
+      'workloads/user/operations/final-operations.ts',
+      'workloads/user/operations/recovery.ts',
+      'workloads/user/scripts/finished-trial.ts',
+      'workloads/user/scripts/result-mistakes.ts',
+      'workloads/user/scripts/run-checkers.ts',
+      'workloads/user/scripts/user-check.ts',
+    ],
     mustNotImport: [
       'workloads/run-state.ts',
       'workloads/user/user-state.ts',
       'service/references',
       'service/hosting',
-      // These have only types, constants and functions of their arguments.
+      // The verdict shares types, constants and pure functions with these, none of which imports the state of a run.
       '!service/hosting/api/service-api.ts',
       '!service/hosting/coverage/code-outline.ts',
       '!service/hosting/coverage/known-writes.ts',
@@ -73,9 +84,7 @@ export const RULES: readonly Rule[] = [
       '!service/hosting/requests/http-messages.ts',
       '!service/hosting/shown-body.ts',
       '!service/hosting/shown-headers.ts',
-      '!service/hosting/traffic/client-libraries.ts',
       '!service/hosting/traffic/client-stalls.ts',
-      '!service/hosting/traffic/late-work.ts',
     ],
   },
   {

@@ -7,7 +7,9 @@
  * 2. A write without an id belongs to no input if a timer has made it.
  * 3. Any other write belongs to the inputs that were in progress.
  *
- * The same holds for a read or a call.
+ * The same holds for a read or a call. Other evidence needs other functions: `rowWritersOf` attributes final rows by the
+ * snapshots of a serial run, `writesByContent` the writes of a suite by their words, and `withSerialDeliveries` narrows
+ * the result for a report by its reference runs.
  */
 
 export interface WriteEvidence<Input> {

@@ -18,6 +18,13 @@ import type { CommandWorkload, SimulatedService } from '../../workloads/kinds.ts
 import type { RunRecord } from '../../workloads/run-record.ts'
 import { LONG } from '../long.ts'
 import { ofCommand, ofSimulated } from '../workloads/of-kind.ts'
+import type { Plan } from '../../src/plan/plan.ts'
+import { killOf } from '../../src/plan/sweep/experiment-faults.ts'
+import type { ServiceRecord } from '../../src/service/record/service-record.ts'
+import { type ReferenceSource, runReference } from '../../src/trial/process/run-reference.ts'
+import { observeRun } from '../../src/service/verdict/observation/observe-run.ts'
+import { type ServiceReferences, WITHOUT_REFERENCES } from '../../src/service/verdict/service-references.ts'
+import { readComparison } from '../../src/service/verdict/comparison.ts'
 
 const program = (name: string): string => fileURLToPath(new URL(`../service/programs/${name}`, import.meta.url))
 
@@ -53,10 +60,11 @@ const withRuns = (runs: ControlRuns, make: (kind: string, run: () => Promise<Run
 })
 
 /** Runs a trial, and computes its verdict again with a new workload, which has nothing in its caches. */
-async function simulatedTwice(define: () => SimulatedService, ...faults: ScenarioStep[]) {
+async function simulatedTwice(define: () => SimulatedService, faults: ScenarioStep[], kills: Plan['faults'] = []) {
   const options = {
     ...DEFAULT_GENERATE_OPTIONS,
     workload: define().name,
+    families: [],
     ...(faults[0] && { scenario: scenarioOf(faults) }),
   }
   const plan = await planOfSeed('a', options, define())
@@ -64,19 +72,22 @@ async function simulatedTwice(define: () => SimulatedService, ...faults: Scenari
   const references: { readonly kind: string; readonly record: RunRecord }[] = []
   let compared: { readonly trial: RunRecord; readonly runs: ControlRuns } | undefined
   let first: CheckResult | undefined
-  await runTrial(plan, {
-    ...original,
-    compare(trial, runs) {
-      compared = { trial: frozenCopy(trial), runs }
-      const noted = withRuns(runs, async (kind, run) => {
-        const record = await run()
-        references.push({ kind, record: frozenCopy(record) })
-        return record
-      })
-      return original.compare(trial, noted)
+  await runTrial(
+    { ...plan, faults: [...plan.faults, ...kills] },
+    {
+      ...original,
+      compare(trial, runs) {
+        compared = { trial: frozenCopy(trial), runs }
+        const noted = withRuns(runs, async (kind, run) => {
+          const record = await run()
+          references.push({ kind, record: frozenCopy(record) })
+          return record
+        })
+        return original.compare(trial, noted)
+      },
+      check: (trial, shown) => (first = original.check(trial, shown)),
     },
-    check: (trial, shown) => (first = original.check(trial, shown)),
-  })
+  )
   const count = references.length
   const stored = withRuns(compared!.runs, async kind => {
     assert.equal(references[0]?.kind, kind)
@@ -92,18 +103,26 @@ const outcomeOf = ({ verdict, findings }: CheckResult) => findings[0]?.anomaly ?
 
 describe('the verdict from frozen records equals that of the trial', () => {
   it.each([
-    ['', 'valid'],
-    ['local-ids', 'duplicate-id'],
-  ])('for a suite with the mistake %j', LONG, async (MODE, outcome) => {
+    ['', 'valid', 0],
+    ['local-ids', 'duplicate-id', 0],
+    ['wedged', 'no-progress', 1],
+  ])('for a suite with the mistake %j', LONG, async (MODE, outcome, referenceRuns) => {
     const suite = {
       name: 'ids',
       entry: program('operations.mjs'),
       env: { MODE },
+      operations: [10, 10],
+      recoveryMs: 2_000,
       generator: fc.constant({ f: 'generate' }),
       checkers: [{ name: 'unique-ids' }],
     } as const
-    const { first, second } = await simulatedTwice(() => ofSimulated(defineService(suite)))
-    expect(outcomeOf(first)).toBe(outcome)
+    const kills = ['client-3', 'client-4'].map((host, id) => ({
+      id,
+      when: { at: 1_000_000 },
+      action: killOf({ host }),
+    }))
+    const { first, second, count } = await simulatedTwice(() => ofSimulated(defineService(suite)), [], kills)
+    expect([outcomeOf(first), count]).toEqual([outcome, referenceRuns])
     expect(second).toEqual(first)
   })
 
@@ -118,7 +137,7 @@ describe('the verdict from frozen records equals that of the trial', () => {
       instances: 1,
       records: [8, 8],
     } as const
-    const { first, second, count } = await simulatedTwice(() => ofSimulated(defineService(service)), fault)
+    const { first, second, count } = await simulatedTwice(() => ofSimulated(defineService(service)), [fault])
     expect(outcomeOf(first)).toBe(outcome)
     expect(count).toBeGreaterThan(1)
     expect(second).toEqual(first)
@@ -132,28 +151,52 @@ describe('the verdict from frozen records equals that of the trial', () => {
     const define = () =>
       ofCommand(defineService({ name: 'copier', command, env: { MISTAKE }, instances: 1, feeds: [{ name: 'orders' }] }))
     const original = define()
-    const checked: { readonly trial: RunRecord; readonly result: CheckResult }[] = []
+    const checked: { readonly trial: ServiceRecord; readonly result: CheckResult }[] = []
     const workload: CommandWorkload = {
       ...original,
-      check(trial, shown) {
+      check(trial: ServiceRecord, shown) {
         checked.push({ trial: frozenCopy(trial), result: original.check(trial, shown) })
         return checked.at(-1)!.result
       },
     }
+    const stored: {
+      readonly record: ServiceRecord
+      readonly source: ReferenceSource
+      readonly endedMinutes: number
+    }[] = []
+    const references = new ProcessReferences(original, async (_, source, input) => {
+      let record!: ServiceRecord
+      const recording: CommandWorkload = {
+        ...original,
+        record: (...run) => (record = original.record(...run) as ServiceRecord),
+      }
+      const run = await runReference(recording, source, input)
+      stored.push({ record: frozenCopy(record), source, endedMinutes: run.endedMinutes })
+      return run
+    })
     const service = commandOf(workload)
     await runProcesses(workload, {
       seed: 'a',
       feeds: service.definition.feeds,
       network: await chooseNetwork(service, {}, () => {}),
-      references: new ProcessReferences(original),
+      references,
       instances: 1,
       maxExperiments: 1,
       baseline: undefined,
       next: () => [{ fault: 'kill', point: 'before Produce copies' }],
     })
     const { trial, result } = checked[0]!
+    const { definition } = service
+    const { source } = stored[0]!
     const fresh = define()
+    // The record of the trial has the finished comparison, too. It is made again from those of the reference runs.
+    const comparison = await new ProcessReferences(fresh, async () => {
+      const { record, endedMinutes } = stored.shift()!
+      return { observation: observeRun(definition, record), endedMinutes }
+    }).compare(definition, observeRun(definition, trial), source)
+    const shown: ServiceReferences = { ...WITHOUT_REFERENCES, comparison: readComparison(comparison!) }
     expect(outcomeOf(result)).toBe(outcome)
-    expect(fresh.check(trial, await fresh.compare(trial))).toEqual(result)
+    expect(stored).toEqual([])
+    expect(fresh.check(trial, shown)).toEqual(result)
   })
 })

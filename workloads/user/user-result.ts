@@ -18,7 +18,7 @@ export function scriptVerdict(
   record: ScriptRecord,
   references: SuiteReferences,
 ): CheckResult {
-  const trial = withComparedResults(record, references)
+  const trial = withComparedResults(definition.checkers, record, references)
   const crashes = checkCrashes(trial, references, folder)
   const recovery = recoveryVerdict(trial, references)
   const notes = [trial.unusedFactor ?? [], crashes.notes, recovery.notes].flat()

@@ -11,8 +11,14 @@ import { withoutObtained } from './secrets/run-credentials.ts'
 import type { ServiceState } from './service-state.ts'
 import { recordUser } from '../../../workloads/user/record-user.ts'
 
-/** @param hide masks the secrets of the project in the name of an injection point */
-export function recordService(ended: RunRecord, runState: ServiceState, hide: HideSecrets): ServiceRecord {
+/** What is known of the user's project before any run. */
+interface Project {
+  /** Masks its secrets in the name of an injection point. */
+  readonly hide: HideSecrets
+  readonly installed: TrafficRecord['installed']
+}
+
+export function recordService(ended: RunRecord, runState: ServiceState, { hide, installed }: Project): ServiceRecord {
   const { writes, errors, groups, fetches, commits, backwardCommits, groupOffsets, rewoundAt } = runState.operationLog
   const { committed, failed } = runState.rowWrites
   const { traffic } = runState
@@ -30,7 +36,7 @@ export function recordService(ended: RunRecord, runState: ServiceState, hide: Hi
     finalState: runState.finalState,
     rowHistory: rows && { changes: rows.changes, versions: rows.versions, hasSharedRows: rows.hasSharedRows },
     offsets: { groups, fetches, commits, backwardCommits, groupOffsets, rewoundAt },
-    traffic: traffic && recordTraffic(traffic),
+    traffic: traffic && recordTraffic(traffic, installed),
     activity: recordActivity(runState.activity),
     calls: {
       origins: [...runState.dependencies.outsideOrigins],
@@ -76,7 +82,7 @@ function recordActivity(activity: ServiceActivity): ActivityRecord {
   return { refusal, unsupported, crashes, concludedAt, failedPrograms, loggedErrors, lastOutput }
 }
 
-function recordTraffic(traffic: ServiceTraffic): TrafficRecord {
+function recordTraffic(traffic: ServiceTraffic, installed: Project['installed']): TrafficRecord {
   const { shapes, lateWork, settings, records, groups } = traffic
   const account = traffic.account.record
   const beginnings = traffic.beginnings()
@@ -84,6 +90,7 @@ function recordTraffic(traffic: ServiceTraffic): TrafficRecord {
     new Map([...offsets].filter(([partition]) => !groups?.isNew(partition)))
   const { left = [], followed } = traffic.loadedTopics?.outcome ?? {}
   return {
+    installed,
     sights: traffic.sights,
     blockages: traffic.blockages.all,
     abortedIds: traffic.abortedIds,

@@ -3,7 +3,6 @@
  * runtime implements `ServiceRuntime`, and the trial gives each process its `Surroundings`.
  */
 import type { FileAccess } from '../../simulator/api/observations/service.ts'
-import type { CrashCause } from '../../../workloads/user/operations/crashes.ts'
 import type { MessageGate } from '../../../workloads/injection/failing-connection.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../simulator/api/env.ts'
@@ -19,6 +18,7 @@ import type { RunCoverage } from './coverage/run-coverage.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
 import type { FetchControl } from '../../simulator/api/observations/service.ts'
 import type { ConsumerCall } from '../record/account.ts'
+import type { CrashCause } from '../../../workloads/user/operations/note-crash.ts'
 
 export interface ServiceRuntime {
   /** Starts a process that lives no longer than `surroundings.env`, and reports its output and connections. */

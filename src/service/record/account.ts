@@ -15,7 +15,7 @@ export interface AccountRecord {
   /** By group and partition, the processes to which the group has assigned it, in the order of the times. */
   readonly assignments: ReadonlyMap<string, readonly { readonly reader: Reader; readonly time: Micros }[]>
   /** Whether any process has asked to commit an offset. */
-  readonly hasCommits: boolean
+  readonly asksToCommit: boolean
   /** By partition, the largest offset at which a group without a committed offset has begun to read. */
   readonly resets: ReadonlyMap<string, number>
 }

@@ -2,14 +2,13 @@
 import type { AccountRecord } from './account.ts'
 import type { GroupOneShort } from '../../../checkers/groups/own-offset-commits.ts'
 import type { Micros } from '../../base/time.ts'
-import type { SeenOfClients } from '../hosting/traffic/client-libraries.ts'
 import type { SeenOffsets } from './seen-offsets.ts'
-import type { UnreadPartition } from '../hosting/traffic/client-stalls.ts'
+import type { Blockage, UnreadPartition } from '../hosting/traffic/client-stalls.ts'
 
 /** Offsets by `topic-partition`. */
 type Offsets = ReadonlyMap<string, number>
 
-export interface TrafficRecord extends Omit<SeenOfClients, 'entries'> {
+export interface TrafficRecord extends SeenOfClients {
   /** A fetch has returned records. */
   readonly gotRecords: boolean
   readonly readTopics: ReadonlySet<string>
@@ -68,4 +67,28 @@ export interface Livelock {
   readonly rounds: number
   /** The offset that the process has committed, if it is greater than `offset`. */
   readonly committed: number | null
+}
+
+/** A symptom, seen in a client's traffic or log, that shows that a known bug may have been triggered. */
+export type Sight =
+  | 'silent connection'
+  | 'two aborted transactions'
+  | 'overlapping aborts'
+  | 'abort marker'
+  | 'no abort marker'
+  | 'retry to another partition'
+  | 'join timed out'
+
+export interface InstalledClient {
+  readonly name: 'kafkajs' | '@platformatic/kafka'
+  readonly version: string
+}
+
+/** The symptoms of client bugs that one trial has seen. The keys of the maps are programs. */
+export interface SeenOfClients {
+  readonly installed: ReadonlyMap<string, readonly InstalledClient[]>
+  readonly sights: ReadonlyMap<string, ReadonlySet<Sight>>
+  readonly blockages: readonly Blockage[]
+  /** Ids in aborted records of the fetches that held two aborted transactions of one producer. */
+  readonly abortedIds: ReadonlyMap<string, ReadonlySet<number>>
 }

@@ -1,5 +1,5 @@
 /** Declares the writes of a service to topics, hosts and databases, and those that were refused. */
-import type { Micros } from '../../base/time.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
 
 export interface SinkWrite {
   /** The table, topic or endpoint. A statement names its table without schema or file, so compare with `isSameSink`. */
@@ -95,3 +95,6 @@ export const writesOfRecords = (committed: readonly RowWrite[]): readonly RowWri
     ({ table, ids, isDelete, isUndeclared }) =>
       ids.size > 0 && table !== '' && !(table.startsWith('key ') ? isUndeclared : isDelete),
   )
+
+/** A write this long after the delivery is attributed to a timer. Retries during the usual outage end sooner. */
+export const TIMER_US = msToUs(20_000)

@@ -4,13 +4,13 @@
  */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { type CheckFindingsOptions, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import { ClientBugs } from '../hosting/traffic/client-libraries.ts'
 import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { ActivityRecord } from '../record/service-record.ts'
 import { NO_RECOVERY_PROBLEM, type RecoveryVerdict } from './progress/recovery.ts'
 import type { TrafficRecord } from '../record/traffic-record.ts'
 import { causeOfLack, causeOfSurplus } from '../record/seen-offsets.ts'
+import { ClientBugs } from './client-bugs.ts'
 
 /** Returns the id of the input record or request. Only findings of the default check have one. */
 const idOf = (finding: UserFinding): number | undefined => serviceEvidence(finding).id
@@ -36,8 +36,6 @@ export function breachFinder(
 interface ObservedClients {
   readonly traffic: TrafficRecord
   readonly activity: ActivityRecord
-  /** The entry file of each program, from which its installed client library is found. */
-  readonly entries: ReadonlyMap<string, string>
   readonly recovery?: RecoveryVerdict
 }
 
@@ -48,14 +46,14 @@ interface ObservedClients {
 export function clientBugAttributor(
   userFindings: readonly UserFinding[],
   stalls: readonly UserFinding[],
-  { traffic, activity: { failedPrograms }, entries, recovery = NO_RECOVERY_PROBLEM }: ObservedClients,
+  { traffic, activity: { failedPrograms }, recovery = NO_RECOVERY_PROBLEM }: ObservedClients,
 ): NonNullable<CheckFindingsOptions['attribute']> {
-  const { sights, blockages, abortedIds, neverRead: unread, wasRebalancing, livelock } = traffic
-  const bugs = new ClientBugs({ entries, sights, blockages, abortedIds })
+  const { neverRead: unread, wasRebalancing, livelock } = traffic
+  const bugs = new ClientBugs(traffic)
   return (finding, found) => {
     if (stalls.includes(found) && livelock !== undefined) return bugs.mention(finding)
     if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
-    if (recovery.findings.some(one => one === found)) return attributeRefusals(finding, recovery.traffic!, entries)
+    if (recovery.findings.some(one => one === found)) return attributeRefusals(finding, recovery.traffic!)
     if (userFindings.includes(found)) return bugs.ofOwnCheck(finding)
     return (found.anomaly === 'handled-twice' || found.anomaly === 'commit-off-by-one') && idOf(found) !== undefined
       ? bugs.ofRepetition(finding, idOf(found)!)
@@ -67,12 +65,10 @@ export function clientBugAttributor(
  * Adds known bugs of the client library to a finding about a service that keeps refusing its input. A service cannot
  * accept anything while its client keeps sending on a connection that has gone silent.
  */
-export function attributeRefusals(
-  finding: Finding,
-  { sights, blockages, abortedIds }: TrafficRecord,
-  entries: ObservedClients['entries'],
-) {
-  const bugs = new ClientBugs({ entries, sights, blockages, abortedIds })
-  const failedPrograms = [...sights].flatMap(([program, seen]) => (seen.has('silent connection') ? program : []))
+export function attributeRefusals(finding: Finding, traffic: TrafficRecord) {
+  const bugs = new ClientBugs(traffic)
+  const failedPrograms = [...traffic.sights].flatMap(([program, seen]) =>
+    seen.has('silent connection') ? program : [],
+  )
   return bugs.ofStall(finding, { unread: [], failedPrograms, wasRebalancing: false })
 }

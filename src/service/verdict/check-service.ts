@@ -14,12 +14,10 @@ const SEEDED_LATE = 'a service got records before the tables of the seeded rows 
 interface CheckedService {
   readonly definition: ResolvedService
   readonly folder: string
-  /** The entry file of each program, by the program's name. */
-  readonly entries: ReadonlyMap<string, string>
 }
 
 export function checkService(
-  { definition, folder, entries }: CheckedService,
+  { definition, folder }: CheckedService,
   trial: ServiceRecord,
   references: ServiceReferences,
 ): CheckResult {
@@ -30,7 +28,7 @@ export function checkService(
   const checked = { ...run, cluster, ...(userCheck && { userCheck }) }
   const code = new KnownWrites(references.callsInCode).countsOf(trial.coverage.files, folder)
   const result = {
-    ...serviceVerdict(definition, checked, { ...references, comparison }, { entries }),
+    ...serviceVerdict(definition, checked, { ...references, comparison }),
     ...(code && { code }),
     ...sentWrites(definition, trial.writePoints),
   }

@@ -22,14 +22,12 @@ const rereadsIn = (definition: ResolvedService, trial: ServiceRecord, usuallyCom
   })
 
 export const mayNeverCommit = (definition: ResolvedService, trial: ServiceRecord): boolean =>
-  trial.traffic?.account.hasCommits === false &&
+  trial.traffic?.account.asksToCommit === false &&
   rereadsIn(definition, trial, false).some(({ cause }) => cause === 'never-commits')
 
 export interface CheckedModule {
   readonly definition: ResolvedService
   readonly folder: string
-  /** The entry file of each program, by the program's name. */
-  readonly entries: ReadonlyMap<string, string>
 }
 
 /** @param ofInput the verdict on the service's other input, if it has any. It includes the findings of the user. */
@@ -55,7 +53,7 @@ interface Parts {
 }
 
 function checkOperations(
-  { definition, entries }: CheckedModule,
+  { definition }: CheckedModule,
   trial: ServiceRecord,
   { references, ofInput, ofCrashes, recovery }: Parts,
 ): CheckResult {
@@ -84,7 +82,7 @@ function checkOperations(
     ...(ofInput === undefined ? ofUser : []),
     ...beyondLimits,
   ]
-  const ofOwnCheck = clientBugAttributor(ofUser, [], { traffic, activity, entries })
+  const ofOwnCheck = clientBugAttributor(ofUser, [], { traffic, activity })
   const checked = checkFindings(
     {
       name,
@@ -93,7 +91,7 @@ function checkOperations(
       allowed,
       written: traffic.writtenTopics,
       attribute: (finding, found) =>
-        ofUser.includes(found) ? ofOwnCheck(finding, found) : attributeRefusals(finding, traffic, entries),
+        ofUser.includes(found) ? ofOwnCheck(finding, found) : attributeRefusals(finding, traffic),
     },
     trial.cluster,
     trial.log,

@@ -60,18 +60,12 @@ const CHECKS: readonly Check[] = [
   checkDeadLetters,
 ]
 
-interface Programs {
-  /** The entry file of each program, by the program's name. */
-  readonly entries: ReadonlyMap<string, string>
-  /** A runtime without a history, such as a model in a test, provides the observation itself. */
-  readonly observe?: typeof observeRun
-}
-
+/** @param observe a model in a test has no history, and so provides the observation itself */
 export function serviceVerdict(
   definition: ResolvedService,
   trial: ServiceRecord,
   references: ServiceReferences,
-  { entries, observe = observeRun }: Programs,
+  observe = observeRun,
 ): CheckResult {
   const { traffic, activity, cluster: context } = trial
   // A refused call of a native add-on, or the end of a run's time, may be why the service has not worked.
@@ -102,7 +96,7 @@ export function serviceVerdict(
   const isIdle = whyNothingChecked !== undefined && (!explainsIdleness || activity.refusal !== undefined)
   const [sinkWithoutRole] = comparison.baseline.topicsWithoutRole ?? []
   return trusted(checked, {
-    ...(isIdle ? unknown(whyNothingChecked) : attributed(checked, outcome, entries)),
+    ...(isIdle ? unknown(whyNothingChecked) : attributed(checked, outcome)),
     ...appliedConditions(trial),
     sideEffects: { records: 0, places: [], ...counts },
     ...(warnings.length > 0 && { notes: warnings }),
@@ -112,7 +106,7 @@ export function serviceVerdict(
 }
 
 /** Adds the findings of the user's `check`, and attributes all to Kafka or a client library where those explain them. */
-function attributed(checked: CheckedTrial, outcome: CheckOutcome, entries: Programs['entries']): CheckResult {
+function attributed(checked: CheckedTrial, outcome: CheckOutcome): CheckResult {
   const { definition, trial, run, context, traffic, activity } = checked
   const { name, requires, allowed, defaultCheck } = definition
   const consumers = { writes: run.writes, usuallyCommits: checked.baseline.hasCommits === true }
@@ -122,7 +116,7 @@ function attributed(checked: CheckedTrial, outcome: CheckOutcome, entries: Progr
   const skipsCheck = (isAllSkipped && !definition.generator) || run.realTime?.unknownReason !== undefined
   const ofUser = skipsCheck ? [] : userVerdict(trial).findings
   const findings = [...builtIn, ...ofUser]
-  const clients = { traffic, activity, entries, recovery: checked.references.recovery }
+  const clients = { traffic, activity, recovery: checked.references.recovery }
   const attribute = clientBugAttributor(defaultCheck ? ofUser : findings, builtIn.filter(isStall), clients)
   const breaches = defaultCheck && { breachesOf: breachFinder(traffic, ofUser) }
   const options = { name, findings, requires, allowed, written: traffic.writtenTopics, attribute, ...breaches }

@@ -128,9 +128,12 @@ export class ProcessReferences {
   private parallel: ReferenceRunner | undefined = undefined
   private hasCrossedMinute = false
   private readonly cache: ReferenceCache
+  private readonly makeRun: typeof runReference
 
-  constructor(workload: CommandWorkload) {
+  /** @param makeRun makes a reference run in this thread */
+  constructor(workload: CommandWorkload, makeRun = runReference) {
     this.workload = workload
+    this.makeRun = makeRun
     this.cache = new ReferenceCache(seedsOf(commandOf(workload).definition, []) !== undefined)
   }
 
@@ -248,7 +251,7 @@ export class ProcessReferences {
 
   private run(source: ReferenceSource, input: ReferenceInput): Promise<ReferenceRun> {
     source.note?.(`running ${count(input.steps.length, 'record')} without faults, to compare the results`)
-    return runReference(this.workload, source, input)
+    return this.makeRun(this.workload, source, input)
   }
 
   /**
@@ -260,7 +263,7 @@ export class ProcessReferences {
     const input = inputAcrossMinute(this.baseline!)
     source.note?.('the state differs; a run across the end of a minute shows whether it depends on the clock')
     this.repeatedBaseline =
-      (await this.parallel?.run(source, input)) ?? (await runReference(this.workload, source, input))
+      (await this.parallel?.run(source, input)) ?? (await this.makeRun(this.workload, source, input))
     this.hasCrossedMinute = true
   }
 }

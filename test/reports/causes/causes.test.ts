@@ -4,12 +4,12 @@ import { verdictHtml } from '../../../reports/page/sections/verdict-html.ts'
 import { terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import type { Fault } from '../../../src/nemesis/fault.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
-import { LATE_WORK_MS } from '../../../src/service/hosting/traffic/late-work.ts'
 import { faultsAtWorkIn } from '../../../src/trial/coverage/faults-at-work.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { LONG, NIGHTLY, variants } from '../../long.ts'
 import { KILL, run, sent, SERVICE, service } from '../planted-mistakes.ts'
+import { LATE_WORK_MS } from '../../../src/service/hosting/traffic/late-work.ts'
 
 const checked = async (...given: Parameters<typeof run>) => (await run(...given)).result
 

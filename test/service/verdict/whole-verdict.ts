@@ -16,6 +16,7 @@ import type { CommandWorkload } from '../../../workloads/kinds.ts'
 import type { ServiceState, ServiceTypes } from '../../../src/service/hosting/service-state.ts'
 import { newServiceState, serviceRecordOf } from '../records.ts'
 import { WITHOUT_REFERENCES } from '../../../src/service/verdict/service-references.ts'
+import { installedFor } from '../../../src/service/hosting/traffic/client-libraries.ts'
 
 export interface ModelTrial {
   readonly model: Model
@@ -42,12 +43,12 @@ export async function wholeVerdict(
     traffic.saw('model', 'two aborted transactions')
     traffic.gotAborted('model', idOf(aborted))
   }
-  const programs = { entries: new Map([['model', entry]]), observe: () => trial }
+
   let varied: VariedService | undefined
   const plain = withCommandVariants(definition, service => {
     varied = service
     const check: CommandWorkload<ServiceTypes>['check'] = (record, references) =>
-      serviceVerdict(definition, record, references, programs)
+      serviceVerdict(definition, record, references, () => trial)
     return { name: definition.name, check } as CommandWorkload<ServiceTypes>
   })
   const workload = variant === undefined ? plain : plain.variants!.workload(variant)!
@@ -56,7 +57,7 @@ export async function wholeVerdict(
     ...WITHOUT_REFERENCES,
     comparison: (await varied?.reviewed(trial, comparison, runs)) ?? comparison,
   }
-  const record = serviceRecordOf(runState)
+  const record = serviceRecordOf(runState, {}, new Map([['model', installedFor(entry)]]))
   const userCheck = await runUserCheck(definition, record, runState)
   const result = allowAnomalies(workload.check({ ...record, userCheck }, references), definition.allowed)
   const { verdict } = compose([result])

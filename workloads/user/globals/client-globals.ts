@@ -1,11 +1,11 @@
 /** Connects the virtual globals of a client to its process, so that pauses, crashes and clock faults affect them. */
 import { Future } from '../../../src/base/task.ts'
 import { noteClockRead } from '../../injection/point-survey.ts'
-import { noteUncaught } from '../operations/crashes.ts'
 import type { ScriptContext } from '../scripts/script-context.ts'
 import { noteRealResource } from './real-resources.ts'
 import { keepContextsAfterTrials, VirtualGlobals } from './virtual-globals.ts'
 import type { UserContext } from '../user-state.ts'
+import { noteUncaught } from '../operations/note-crash.ts'
 
 export class ClientGlobals {
   private readonly globals: VirtualGlobals

@@ -15,7 +15,8 @@ import type { ExplainedFinding } from './finished-trial.ts'
 import { builtInChecker, checkNamed, hasCheck, type HistoryChecker, type NamedChecker } from './history-checkers.ts'
 
 export interface ResultMistake extends WrongResult {
-  readonly checker: NamedChecker | HistoryChecker
+  /** `index` counts in the result of `checkersOfRun`. A record cannot hold the checker, which may have functions. */
+  readonly checker: { readonly name: string; readonly index: number }
   /** Names the checker and its workload. */
   readonly subject: string
 }

@@ -60,19 +60,22 @@ export function recordedStats({ history, recordedInvocations: recorded }: UserRe
   return recorded.size === 0 ? {} : { stats: statsOf(own.filter(({ process }) => process !== 'nemesis')) }
 }
 
+export const checkersOfRun = (checkers: readonly WorkloadChecker[] | undefined, { progress }: UserRecord) =>
+  operationCheckers(checkers).flatMap(one => withFinalOperations(one, progress))
+
 /** @throws TrialError('config') when a checker has a mistake, or does not understand an operation */
 export async function runCheckers(
   workload: string,
   checkers: readonly WorkloadChecker[],
   trial: UserRecord,
 ): Promise<CheckersVerdict> {
-  const { history, hosts, topics, log, progress } = trial
+  const { history, hosts, topics, log } = trial
   let mistake: ResultMistake | undefined
   const verdicts: CheckersVerdict[] = checkers
     .filter(isPipelineChecker)
     .map(checker => checkPipeline(checker, { topics, records: log }))
   const isRemote = operationCheckers(checkers).some(one => CALLS_OTHER_THREAD.has(one))
-  for (const checker of operationCheckers(checkers).flatMap(one => withFinalOperations(one, progress))) {
+  for (const [index, checker] of checkersOfRun(checkers, trial).entries()) {
     const subject = `the checker '${checker.name}' of workload '${workload}'`
     let operations: History = []
     const check = (): unknown => {
@@ -80,7 +83,7 @@ export async function runCheckers(
       if (operations.length === 0) return undefined
       if (!hasCheck(checker) || checker.name === LINEARIZABLE) refuseLostValues(operations, subject)
       const [wrong] = wrongResultsFor(checker, operations)
-      if (wrong !== undefined) return void (mistake ??= { ...wrong, checker, subject })
+      if (wrong !== undefined) return void (mistake ??= { ...wrong, checker: { name: checker.name, index }, subject })
       const shown = needsEvents(checker) ? withEvents(operations, history, hosts) : operations
       // A copy: the checker may sort or change it, and the report is made from the history.
       return REMOTE_CHECKERS.get(checker)?.check(shown, subject) ?? runChecker(checker, structuredClone(shown), subject)

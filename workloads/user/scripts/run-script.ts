@@ -17,8 +17,8 @@ import type { ConsumerWatch } from './async-consumer.ts'
 import type { ClientSettings } from './client-settings.ts'
 import type { ReaderActivity, ScriptActivity } from './script-activity.ts'
 import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
-import { noteUncaught } from '../operations/crashes.ts'
 import type { UserContext } from '../user-state.ts'
+import { noteUncaught } from '../operations/note-crash.ts'
 
 /** Longer than scripts wait for more records before they finish by themselves. */
 const QUIET_MS = 5_000

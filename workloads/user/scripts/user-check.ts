@@ -4,7 +4,7 @@ import { accessOf } from '../../../src/base/sql/classify.ts'
 import { type JudgedTrial, type ServiceDatabases, sqlDatabaseIn, type UserCheck } from './finished-trial.ts'
 import type { WorkloadChecker } from './history-checkers.ts'
 import { runCheck } from './run-check.ts'
-import { type CheckersVerdict, operationsFor, runCheckers } from './run-checkers.ts'
+import { checkersOfRun, type CheckersVerdict, operationsFor, runCheckers } from './run-checkers.ts'
 import type { SentRequest } from './sent-request.ts'
 import type { ServiceCall } from './service-calls.ts'
 import { definitionError, findingOfResult, type ResultMistake, wrongResultsFor } from './result-mistakes.ts'
@@ -60,10 +60,15 @@ export function mayHaveWrongResultByFault({ history, facts, userCheck }: UserRec
 }
 
 /** Makes a result of the wrong type a finding, if the same plan has no such result without its faults. */
-export function withComparedResults<Run extends UserRecord>(trial: Run, { withoutFaults }: SuiteReferences): Run {
+export function withComparedResults<Run extends UserRecord>(
+  checkers: readonly WorkloadChecker[] | undefined,
+  trial: Run,
+  { withoutFaults }: SuiteReferences,
+): Run {
   if (withoutFaults === undefined || !mayHaveWrongResultByFault(trial)) return trial
   const { mistake, ...verdict } = trial.userCheck as UserVerdict & { readonly mistake: ResultMistake }
-  const [wrong] = wrongResultsFor(mistake.checker, operationsFor(mistake.checker, withoutFaults))
+  const checker = checkersOfRun(checkers, trial)[mistake.checker.index]!
+  const [wrong] = wrongResultsFor(checker, operationsFor(checker, withoutFaults))
   return wrong === undefined
     ? { ...trial, userCheck: { ...verdict, findings: [findingOfResult(mistake), ...verdict.findings] } }
     : { ...trial, userCheck: { ...verdict, mistake: { ...mistake, ...wrong } } }

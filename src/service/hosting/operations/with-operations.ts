@@ -80,7 +80,7 @@ export function withOperations(workload: EntryWorkload<ServiceTypes>, module: Mo
     ...(isAlone && { repeatSerially: async () => {} }),
     check(record, references) {
       const { operations = {} } = references
-      const trial = withComparedResults(record, operations)
+      const trial = withComparedResults(definition.checkers, record, operations)
       const checked = operations.adapted?.definition ?? definition
       const ofInput = isAlone ? undefined : checksOf(checked).check(ofOtherInput(trial), references)
       return operationsVerdict(module, trial, operations, ofInput)
@@ -133,7 +133,7 @@ async function runBaseline({ hide }: Module, runs: ServiceRuns) {
   })
   // Client libraries read the clock themselves, so a run cannot tell whether the user's code depends on it.
   const ofClients = withViews(points).map(point => ({ ...point, ofClient: { readsClock: true } }))
-  const hasCommits = traffic?.account.hasCommits === true
+  const hasCommits = traffic?.account.asksToCommit === true
   return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded, hasCommits }
 }
 

@@ -133,8 +133,8 @@ export class ConsumerAccount {
   }
 
   get record(): AccountRecord {
-    const { readings, byPartition, members, endsAtJoin, assignments, hasCommits, resets } = this
-    return { readings, byPartition, members, endsAtJoin, assignments, hasCommits, resets }
+    const { readings, byPartition, members, endsAtJoin, assignments, asksToCommit, resets } = this
+    return { readings, byPartition, members, endsAtJoin, assignments, asksToCommit, resets }
   }
 
   get readings(): readonly LiveReading[] {
@@ -142,7 +142,7 @@ export class ConsumerAccount {
   }
 
   /** Whether any process has asked to commit an offset. */
-  get hasCommits(): boolean {
+  get asksToCommit(): boolean {
     return [...this.readers.values()].some(({ commits }) => commits.some(({ offsets }) => offsets.size > 0))
   }
 

@@ -6,14 +6,12 @@
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { ByteTap } from '../runtime.ts'
 import { idsIn } from '../../side-effects.ts'
-import type { RowWrite } from '../../record/writes.ts'
+import { type RowWrite, TIMER_US } from '../../record/writes.ts'
 
 /** This period without activity is longer than clients wait between two attempts. */
 export const QUIET_US = msToUs(8_000)
 /** This period without activity is longer than the interval of a job that runs every minute. */
 export const LONG_QUIET_US = msToUs(65_000)
-/** A write this long after the delivery is attributed to a timer. Retries during the usual outage end sooner. */
-export const TIMER_US = msToUs(20_000)
 /** Writes without an id may be work on records too. After this time without progress they count as background work. */
 const OWN_WRITES_US = 2 * LONG_QUIET_US
 /** The part of a plan's time for recovery that is meant for late work. */

@@ -11,7 +11,7 @@ import { copyOptions } from './copy-options.ts'
 import type { RecordedEvents, UserCode, Workload } from '../../../../workloads/contract.ts'
 import { feederLabels } from '../../../../workloads/user/fed-topics.ts'
 import { callingFile, folderOfFile } from '../../../../workloads/user/scripts/user-place.ts'
-import { readableCodecs } from '../traffic/client-libraries.ts'
+import { installedFor, readableCodecs } from '../traffic/client-libraries.ts'
 import { checkedOptions, checkServiceDefinition } from '../../definition/definition-problems.ts'
 import type { ServiceOptions } from '../../definition/definition.ts'
 import { withLateFeeds } from '../../definition/feeds/options.ts'
@@ -157,6 +157,7 @@ function serviceMembers(
   const service = { definition, schemas, folder }
   const entries = entriesOf(parts)
   const codecs = readableCodecs([...entries.values()])
+  const installed = new Map([...entries].map(([program, entry]) => [program, installedFor(entry)]))
   const hosts = hostLabelsOf(programs)
   return {
     name,
@@ -191,7 +192,7 @@ function serviceMembers(
     differences: operations => stores.flatMap(store => store.differences(operations)),
     restartsAfter: end => restartsAfter(programs, end),
     createState: given => new ServiceState(given, hosts),
-    record: (ended, runState) => recordService(ended, runState, hide),
+    record: (ended, runState) => recordService(ended, runState, { hide, installed }),
     runUserCheck: (trial, runState) =>
       withStoredCalls(runState, calls =>
         runUserCheck(definition, trial, runState, {
@@ -203,7 +204,7 @@ function serviceMembers(
     facts: factsOf(service, programs, databases, parts.settings.cluster),
     expireInput,
     outageMs: definition.outageMs,
-    check: (trial, compared) => checkService({ ...service, entries }, trial, compared),
+    check: (trial, compared) => checkService(service, trial, compared),
   }
 }
 
@@ -218,11 +219,10 @@ function simulatedService(
 ): SimulatedService<ServiceTypes> {
   const { folder, schemas, programs, hide } = parts
   const service = { definition, schemas, folder }
-  const entries = entriesOf(parts)
   const checksOf = (checked: ResolvedService): Pick<EntryWorkload<ServiceTypes>, 'compare' | 'check'> => ({
     compare: (trial, runs, stateCheck) =>
       compareService({ ...service, definition: checked }, trial, { runs, references }, stateCheck),
-    check: (trial, compared) => checkService({ definition: checked, folder, entries }, trial, compared),
+    check: (trial, compared) => checkService({ definition: checked, folder }, trial, compared),
   })
   const workload: EntryWorkload<ServiceTypes> = {
     ...serviceMembers(definition, inProcessNode, parts, references),
@@ -234,7 +234,7 @@ function simulatedService(
     repeatSerially: (trial, runs) => references.repeat(observeRun(definition, trial), runs),
   }
   const clients = clientsOf(definition, programs)
-  return clients ? withOperations(workload, { ...service, clients, entries, hide, checksOf }) : workload
+  return clients ? withOperations(workload, { ...service, clients, hide, checksOf }) : workload
 }
 
 async function migrate({ databases, sqlite }: Parts, migratedAtMs?: number, recorded?: RecordedEvents): Promise<void> {

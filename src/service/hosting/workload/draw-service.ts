@@ -19,9 +19,9 @@ import { feedingOf } from '../../definition/feeds/options.ts'
 import { withEntities } from '../../definition/input/draw-entities.ts'
 import { hasSingleRecords, type InputDefinition } from '../../definition/input/generate-entity.ts'
 import { withRequests } from '../requests/draw-requests.ts'
-import { LATE_WORK_MS } from '../traffic/late-work.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { toFeed } from '../../../config/input.ts'
+import { LATE_WORK_MS } from '../traffic/late-work.ts'
 
 export const FEEDERS = 2
 /** The faults of a plan aim at a partition, so a simulated service without topics gets an unused one. */

@@ -3,7 +3,6 @@
  * observers. When the faults have healed and the services have nothing left to do, the process gets SIGTERM, as from an
  * orchestrator, and is killed after a grace period.
  */
-import { noteCrash } from '../../../../workloads/user/operations/crashes.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
@@ -36,6 +35,7 @@ import { addedLatency } from './added-latency.ts'
 import { noteUncommittedReads } from '../traffic/unplanned-aborts.ts'
 import type { ModuleClient } from '../operations/module-client.ts'
 import type { HostContext } from '../service-state.ts'
+import { noteCrash } from '../../../../workloads/user/operations/note-crash.ts'
 
 const GRACE_MS = 10_000
 const LOOK_EVERY_MS = 500

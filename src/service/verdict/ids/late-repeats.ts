@@ -7,10 +7,10 @@
 import type { Note } from '../../../../checkers/contract.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import { writesById } from '../observation/observation.ts'
-import { TIMER_US } from '../../hosting/traffic/late-work.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { LateRepeat, ServiceComparison } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
+import { TIMER_US } from '../../record/writes.ts'
 
 const copiesIn = ({ repeats }: CheckedStep, sink: string): number =>
   repeats.find(one => one.sink === sink)?.effects.length ?? 1

@@ -61,7 +61,8 @@ const isFirstOfItsProcess = (reading: Reading, account: AccountRecord): boolean 
 
 /** A process that has begun in the middle of a partition has remembered its position, even without a commit. */
 const keepsOffsets = (account: AccountRecord): boolean =>
-  account.hasCommits || account.readings.some(reading => !reading.isAtLogStart && isFirstOfItsProcess(reading, account))
+  account.asksToCommit ||
+  account.readings.some(reading => !reading.isAtLogStart && isFirstOfItsProcess(reading, account))
 
 /**
  * Returns the offset that `earlier` had reached `delayUs` before it stopped fetching, or before the new reading began.

@@ -58,7 +58,7 @@ export function whyRewound(run: ConsumerRun, reading: Reading): AccountEvidence 
     return { ...common, cause: 'new-group-id', text, source: reader.sourceLocations.get(`create ${group}`) ?? null }
   }
   // A fault can stop a correct service before its first commit, so the trial alone is no proof.
-  if (run.usuallyCommits || run.account.hasCommits) return undefined
+  if (run.usuallyCommits || run.account.asksToCommit) return undefined
   const text = `No process ever asked to commit an offset, so each start reads the whole of ${partition} again`
   return { ...common, cause: 'never-commits', text }
 }

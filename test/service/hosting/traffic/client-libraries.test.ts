@@ -6,17 +6,13 @@ import type { Finding } from '../../../../checkers/contract.ts'
 import type { Env } from '../../../../src/simulator/api/env.ts'
 import type { Frame } from '../../../../src/simulator/api/network.ts'
 import { ApiKey } from '../../../../src/kafka/protocol/api-keys.ts'
-import {
-  ClientBugs,
-  readableCodecs,
-  type SeenOfClients,
-  type Sight,
-} from '../../../../src/service/hosting/traffic/client-libraries.ts'
+import { installedFor, readableCodecs } from '../../../../src/service/hosting/traffic/client-libraries.ts'
 import { type Blockage, Blockages, type StuckServices } from '../../../../src/service/hosting/traffic/client-stalls.ts'
 import { clientBugAttributor } from '../../../../src/service/verdict/attribution.ts'
 import { ServiceTraffic } from '../../../../src/service/hosting/traffic/service-traffic.ts'
 import { newServiceState, serviceRecordOf } from '../../records.ts'
-import type { TrafficRecord } from '../../../../src/service/record/traffic-record.ts'
+import type { SeenOfClients, Sight, TrafficRecord } from '../../../../src/service/record/traffic-record.ts'
+import { ClientBugs } from '../../../../src/service/verdict/client-bugs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -66,7 +62,7 @@ const found = (anomaly: string): Finding => ({
 
 const bugsOf = (entry: string, sight: Sight, more: Partial<SeenOfClients> = {}): ClientBugs =>
   new ClientBugs({
-    entries: new Map([['main', entry]]),
+    installed: new Map([['main', installedFor(entry)]]),
     sights: new Map([['main', new Set([sight])]]),
     blockages: [],
     abortedIds: new Map(),
@@ -138,13 +134,13 @@ describe('a stall', () => {
       blockages: blockages.all,
       abortedIds: new Map(),
       neverRead: stallOf('main', 'orders-0').unread,
+      installed: new Map([['main', installedFor(withPlatformatic)]]),
     }
     const stall = found('no-progress')
     const loss = found('never-handled')
     const attribute = clientBugAttributor([], [stall as never], {
       traffic: traffic as unknown as TrafficRecord,
       activity: serviceRecordOf(newServiceState()).activity,
-      entries: new Map([['main', withPlatformatic]]),
     })
     expect([stall, loss].map(one => attribute(one, one as never).status)).toEqual(['known', 'bad'])
   })
