@@ -88,7 +88,7 @@ async function simulatedTwice(define: () => SimulatedService, faults: ScenarioSt
       check: (trial, shown) => (first = original.check(trial, shown)),
     },
   )
-  const count = references.length
+  const kinds = references.map(({ kind }) => kind)
   const stored = withRuns(compared!.runs, async kind => {
     assert.equal(references[0]?.kind, kind)
     return references.shift()!.record
@@ -96,17 +96,17 @@ async function simulatedTwice(define: () => SimulatedService, faults: ScenarioSt
   const workload = define()
   const second = workload.check(compared!.trial, await workload.compare(compared!.trial, stored))
   expect(references).toEqual([])
-  return { first: first!, second, count }
+  return { first: first!, second, kinds }
 }
 
 const outcomeOf = ({ verdict, findings }: CheckResult) => findings[0]?.anomaly ?? verdict
 
 describe('the verdict from frozen records equals that of the trial', () => {
   it.each([
-    ['', 'valid', 0],
-    ['local-ids', 'duplicate-id', 0],
-    ['wedged', 'no-progress', 1],
-  ])('for a suite with the mistake %j', LONG, async (MODE, outcome, referenceRuns) => {
+    ['', 'valid', false],
+    ['local-ids', 'duplicate-id', false],
+    ['wedged', 'no-progress', true],
+  ])('for a suite with the mistake %j', LONG, async (MODE, outcome, isCompared) => {
     const suite = {
       name: 'ids',
       entry: program('operations.mjs'),
@@ -121,8 +121,8 @@ describe('the verdict from frozen records equals that of the trial', () => {
       when: { at: 1_000_000 },
       action: killOf({ host }),
     }))
-    const { first, second, count } = await simulatedTwice(() => ofSimulated(defineService(suite)), [], kills)
-    expect([outcomeOf(first), count]).toEqual([outcome, referenceRuns])
+    const { first, second, kinds } = await simulatedTwice(() => ofSimulated(defineService(suite)), [], kills)
+    expect([outcomeOf(first), kinds.includes('withoutFaults')]).toEqual([outcome, isCompared])
     expect(second).toEqual(first)
   })
 
@@ -137,9 +137,9 @@ describe('the verdict from frozen records equals that of the trial', () => {
       instances: 1,
       records: [8, 8],
     } as const
-    const { first, second, count } = await simulatedTwice(() => ofSimulated(defineService(service)), [fault])
+    const { first, second, kinds } = await simulatedTwice(() => ofSimulated(defineService(service)), [fault])
     expect(outcomeOf(first)).toBe(outcome)
-    expect(count).toBeGreaterThan(1)
+    expect(kinds).toContain('serial')
     expect(second).toEqual(first)
   })
 
