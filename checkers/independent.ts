@@ -85,6 +85,9 @@ export class KeyedHistory {
   private readonly first = new NumberColumn(32)
   private readonly last = new NumberColumn(32)
   private readonly next = new NumberColumn(32)
+  /** The operations of the nemesis, and by place the number of those that came earlier. */
+  private readonly faults: Operation[] = []
+  private readonly faultsBefore = new NumberColumn(32)
   /** By process: the key of its open operation. */
   private readonly open = new Map<Process, number>()
 
@@ -95,7 +98,7 @@ export class KeyedHistory {
 
   add(operation: Operation): void {
     const { process, type, value } = operation
-    if (process === 'nemesis') return
+    if (process === 'nemesis') return void this.faults.push({ ...operation, value: null })
     // A completion belongs to the key of its invocation, because failed and unknown operations may have no tuple.
     const key = type === 'invoke' ? this.keys.numberOf(isTuple(value) ? value[0] : null) : this.open.get(process)!
     if (type === 'invoke') this.open.set(process, key)
@@ -103,6 +106,7 @@ export class KeyedHistory {
     const place = this.operations.length
     this.operations.add(operation)
     this.next.push(NO_PLACE)
+    this.faultsBefore.push(this.faults.length)
     if (key === this.first.length) {
       this.first.push(place)
       this.last.push(place)
@@ -116,11 +120,17 @@ export class KeyedHistory {
     return this.keys.at(number)
   }
 
-  /** The operations of one key, with their values alone. */
+  /**
+   * The operations of one key, with their values alone. Each is followed by the first operation of the nemesis that lies
+   * before the next one, because a checker of sets must know which reads a fault may have made stale.
+   */
   *operationsOf(number: number): Generator<Operation, void, undefined> {
     for (let place = this.first.at(number); place !== NO_PLACE; place = this.next.at(place)) {
       const operation = this.operations.at(place)
       yield isTuple(operation.value) ? { ...operation, value: operation.value[1] } : operation
+      const next = this.next.at(place)
+      const fault = this.faultsBefore.at(place)
+      if (fault < (next === NO_PLACE ? this.faults.length : this.faultsBefore.at(next))) yield this.faults[fault]!
     }
   }
 

@@ -44,37 +44,40 @@ export function bankChecker(options: BankOptions = {}): Checker {
     concerns: ({ f }) => f === 'read' || f === 'transfer',
     ...oneByOne((context): HistoryCheck => {
       const reads = new BankReads()
-      let hasTransfer = false
-      let openingTotal: Amount | undefined
+      let opening: readonly BankAnswer[] | undefined
       return {
         add(operation) {
           const { process, f, type } = operation
           if (process === 'nemesis') return
           if (f !== 'read' && f !== 'transfer') throw unknownFunction(operation, 'bank', ['read', 'transfer'])
           if (f === 'read' && type === 'ok') reads.add(operation)
-          hasTransfer ||= f === 'transfer'
-          if (!hasTransfer) openingTotal = reads.firstTotal
+          if (f === 'transfer') opening ??= reads.answers
         },
-        finish: () => checkReads(reads, options.total ?? context.total ?? openingTotal, options, context),
+        finish: () => checkReads(reads, opening ?? reads.answers, options, context),
       }
     }),
   }
 }
 
 const NO_TOTAL =
-  'The accounts were not read before the first transfer, so money may have been lost before all reads. Give the ' +
-  'opening total with --total.'
+  'No read before the first transfer shows all accounts, so money may have been lost before all reads. Give the ' +
+  'opening total with --total, or as `total` in the options of the checker.'
 
+/** @param opening what the reads before the first transfer have shown */
 function checkReads(
   reads: BankReads,
-  knownTotal: Amount | undefined,
+  opening: readonly BankAnswer[],
   options: BankOptions,
-  { guarantees }: CheckContext,
+  context: CheckContext,
 ): CheckResult {
-  const found = new FindingCollector('bank', guarantees)
+  const found = new FindingCollector('bank', context.guarantees)
   if (reads.count === 0) return found.result(coded('incomplete-history', 'The accounts were never read.'))
-  const total = knownTotal ?? reads.firstTotal
   const accounts = new Set(options.accounts ?? reads.usualAccounts)
+  const hasAllAccounts = (answer: BankAnswer): boolean =>
+    answer.accounts.length === accounts.size && answer.accounts.every(account => accounts.has(account))
+  const firstTotal = (answers: readonly BankAnswer[]) => answers.find(({ total }) => total !== undefined)?.total
+  const knownTotal = options.total ?? context.total ?? firstTotal(opening.filter(hasAllAccounts))
+  const total = knownTotal ?? firstTotal(reads.answers.filter(hasAllAccounts)) ?? firstTotal(reads.answers)
   const anomalous = reads.answers.flatMap(answer => {
     const anomaly = anomalyOf(answer, total, accounts, options.negativeBalances === true)
     return anomaly === undefined ? [] : [{ anomaly, answer }]
@@ -136,7 +139,7 @@ function bodyOf(
     }
     case 'wrong-total':
       return {
-        title: `A read adds up to ${sum}, but ${isKnown ? 'the total is' : 'the first read to'} ${total}.`,
+        title: `A read adds up to ${sum}, but ${isKnown ? 'the total is' : 'another read to'} ${total}.`,
         evidence: { read: index, sum: amountJson(sum!), total: amountJson(total!) },
         steps,
         contradiction: isKnown

@@ -26,8 +26,6 @@ export interface BankAnswer {
 
 export class BankReads {
   count = 0
-  /** The total of the first read in which every account has a balance. */
-  firstTotal: Amount | undefined = undefined
   private readonly byAnswer = new Map<string, BankAnswer>()
   /** By accounts: the number of answers that differ only in their total. */
   private readonly variants = new Map<string, number>()
@@ -35,6 +33,7 @@ export class BankReads {
   /** By the names of the accounts as a read lists them: the same names in sorted order. */
   private readonly sorted = new Map<string, string>()
 
+  /** In the order of their first reads. */
   get answers(): BankAnswer[] {
     return [...this.byAnswer.values()]
   }
@@ -60,7 +59,6 @@ export class BankReads {
     const names = Object.keys(balances)
     const accounts = this.sortedNames(names)
     this.accounts.add(accounts)
-    this.firstTotal ??= total
     const answer = this.answerOf(names, accounts, total, isOverdrawn)
     answer.count++
     if (answer.isKept && answer.first.length < KEPT_INSTANCES) answer.first.push({ place: this.count, operation: read })

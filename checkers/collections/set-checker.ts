@@ -59,13 +59,11 @@ function checkFinalReads(set: SetHistory, context: CheckContext): CheckResult {
       }
     })
   }
-  finder.findLost(number => acknowledged.at(number), lost)
+  const doubt = finder.findLost(number => acknowledged.at(number), lost)
   return found.result(
     coded(
       'incomplete-history',
-      unread === 0
-        ? undefined
-        : `The set was not read at the end. Acknowledged additions after the last read: ${unread}.`,
+      unread === 0 ? doubt : `The set was not read at the end. Acknowledged additions after the last read: ${unread}.`,
     ),
   )
 }

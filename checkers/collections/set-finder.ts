@@ -35,8 +35,10 @@ export class SetFinder {
    * Reports each element that was known before a final read began, and that this read lacks.
    * @param knownAt the event from which an element is known
    * @param lost by element: 1 if it has been reported. This method adds to it.
+   * @returns the reason for an unknown verdict, if such a read may have been made during a fault
    */
-  findLost(knownAt: (number: number) => number, lost: Uint8Array): void {
+  findLost(knownAt: (number: number) => number, lost: Uint8Array): string | undefined {
+    let doubt: string | undefined
     const present = new Uint8Array(lost.length)
     for (const [process, index] of this.set.finalReads) {
       const read = this.set.reads.at(index)
@@ -44,10 +46,17 @@ export class SetFinder {
       for (const number of read.elements) present[number] = 1
       for (let number = 0; number < lost.length; number++) {
         if (present[number] === 1 || lost[number] === 1 || knownAt(number) >= read.invoked) continue
+        if (read.invoked < this.set.calmFrom) {
+          doubt ??=
+            `The last read of process ${process} lacks ${show(this.set.values.at(number))}, but a fault may still have ` +
+            'been active. Let each process read again after the last operation of the nemesis.'
+          break
+        }
         lost[number] = 1
         this.addLost(number, knownAt(number), process, read.completed)
       }
     }
+    return doubt
   }
 
   private addLost(number: number, since: number, process: Process, read: number): void {

@@ -79,7 +79,7 @@ function checkElements(set: SetHistory, context: CheckContext, linearizable: boo
   // The loop below reports those, with their whole story.
   const lost = new Uint8Array(known.length).map((_, number) => Number(isLostInTheEnd(number)))
   // An element that was read before its addition began has been reported as unexpected.
-  finder.findLost(number => (known[number]! < invoked.at(number) ? NEVER : known[number]!), lost)
+  const doubt = finder.findLost(number => (known[number]! < invoked.at(number) ? NEVER : known[number]!), lost)
   let stable = 0
   for (let number = 0; number < known.length; number++) {
     if (invoked.at(number) === NEVER) continue
@@ -100,7 +100,7 @@ function checkElements(set: SetHistory, context: CheckContext, linearizable: boo
   return found.result(
     coded(
       'incomplete-history',
-      stable === 0 && !found.anyBad ? 'No read shows whether an added element stays in the set.' : undefined,
+      stable === 0 && !found.anyBad ? 'No read shows whether an added element stays in the set.' : doubt,
     ),
   )
 }

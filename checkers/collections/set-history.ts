@@ -4,7 +4,8 @@
  * contain them.
  *
  * A read is final if it is the last operation of its process, and no addition or fault lies between its beginning and
- * that of the latest read. Any other read may be stale, because the set need not have converged yet.
+ * that of the latest read. Any other read may be stale, because the set need not have converged yet. So may a final read
+ * after whose beginning the nemesis still acts, because a fault may have lasted until then.
  */
 import type { Json, Operation, Process } from '../../src/history/operation.ts'
 import { EventTable } from '../event-table.ts'
@@ -30,6 +31,9 @@ export class SetHistory {
   readonly failed = new NumberColumn(32)
   /** In the order of their completions. */
   readonly reads = new ReadSets()
+  /** The first event after the latest operation of the nemesis. */
+  calmFrom = 0
+  private latestEvent = -1
   private readonly checker: string
   private readonly onlyFinalReads: boolean
   private readonly open = new Map<Process, { readonly at: number; readonly element: number; readonly phase: number }>()
@@ -38,6 +42,7 @@ export class SetHistory {
   /** The phase in which the latest successful read began, and by process the final reads, as indices of `reads`. */
   private finalPhase = -1
   private readonly final = new Map<Process, number>()
+  private readonly nodes = new Map<Process, string>()
   private readonly numberOf = (value: Json): number => {
     const number = this.values.numberOf(value)
     if (number === this.invoked.length) {
@@ -63,12 +68,17 @@ export class SetHistory {
   add(operation: Operation): void {
     const { process, type, f } = operation
     if (process === 'nemesis' || f === 'add') this.phase++
-    if (process === 'nemesis') return
+    if (process === 'nemesis') {
+      this.calmFrom = this.latestEvent + 1
+      return
+    }
     if (f !== 'add' && f !== 'read') throw unknownFunction(operation, this.checker, ['add', 'read'])
     const at = this.events.add(operation)
+    this.latestEvent = at
     if (type === 'invoke') {
       this.open.set(process, { at, element: f === 'add' ? this.numberOf(operation.value) : READ, phase: this.phase })
       this.final.delete(process)
+      this.noteRestart(operation)
       return
     }
     const begun = this.open.get(process)!
@@ -88,6 +98,13 @@ export class SetHistory {
   /** Call this after the last operation: an addition without a completion may have happened. */
   close(): void {
     for (const { at, element } of this.open.values()) if (element !== READ) lower(this.invoked, element, at)
+  }
+
+  /** A client that was restarted goes on as a new process, so the last read before that is not its final one. */
+  private noteRestart({ process, node }: Operation): void {
+    if (node === undefined || this.nodes.has(process)) return
+    this.nodes.set(process, node)
+    for (const earlier of this.final.keys()) if (this.nodes.get(earlier) === node) this.final.delete(earlier)
   }
 
   private completeAddition(element: number, begun: number, type: Operation['type'], at: number): void {

@@ -323,6 +323,12 @@ const BANK: readonly CollectionCase[] = [
     counts: { 'wrong-total': 1 },
   },
   {
+    name: 'a first read that lacks an account',
+    history: h('0 read {"a":10} ok', '0 read {"a":10,"b":10} ok', '0 transfer {} ok', '0 read {"a":5,"b":15} ok'),
+    verdict: 'invalid',
+    counts: { 'wrong-total': 1 },
+  },
+  {
     name: 'a loss that most reads show',
     history: h(
       '0 read {"a":10,"b":10} ok',

@@ -7,6 +7,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { setChecker } from '../../../checkers/collections/set-checker.ts'
 import { setFullChecker } from '../../../checkers/collections/set-full-checker.ts'
+import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { type CollectionCase, h, checkWith } from './recorded-history.ts'
 import { LONG } from '../../long.ts'
@@ -204,6 +205,11 @@ const FINAL: readonly CollectionCase[] = [
     verdict: 'valid',
   },
   {
+    name: 'a stale read whose client restarts and reads again',
+    history: h('0 add 1 ok', '0 read [] ok', '1 read [1] ok').map(one => ({ ...one, node: 'a' })),
+    verdict: 'valid',
+  },
+  {
     name: 'a stale read before the last addition',
     history: h('0 add 1 ok', '1 read [] ok', '0 add 2 ok', '0 read [1,2] ok'),
     verdict: 'valid',
@@ -216,6 +222,17 @@ const FINAL: readonly CollectionCase[] = [
   {
     name: 'a fault after the final reads',
     history: h('0 add 1 ok', '1 read [] ok', '0 read [1] ok', 'nemesis stop null info'),
+    verdict: 'unknown',
+  },
+  {
+    name: 'final reads after the last fault',
+    history: h('0 add 1 ok', 'nemesis stop null info', '1 read [] ok', '0 read [1] ok'),
+    verdict: 'invalid',
+    counts: { 'lost-element': 1 },
+  },
+  {
+    name: 'a fault after final reads that all lack an element',
+    history: h('0 add 1 ok', '1 read [] ok', '0 read [] ok', 'nemesis stop null info'),
     verdict: 'invalid',
     counts: { 'lost-element': 1 },
   },
@@ -225,6 +242,11 @@ describe.each([setChecker, setFullChecker()])('the final reads of $name', checke
   it.each(FINAL.map(one => [one.name, one] as const))('%s', (_, { history, verdict, counts = {} }) => {
     const result = checkWith(checker, history)
     expect({ verdict: result.verdict, counts: nonZero(result.bad!) }).toEqual({ verdict, counts })
+  })
+
+  it.each(FINAL.map(one => [one.name, one] as const))('%s, with a key', (_, { history, verdict }) => {
+    const keyed = history.map(one => (one.process === 'nemesis' ? one : { ...one, value: ['k', one.value] }))
+    expect(checkHistory(keyed, { checkers: [checker.name], independent: true }).verdict).toBe(verdict)
   })
 })
 
