@@ -22,7 +22,7 @@ jobs:
         with:
           path: ~/.cache/kafka-trial/postgres-*
           key: kafka-trial-pglite@0.6.3
-      - run: npx trial run --reporter pretty,github,junit=reports/results.xml,html=reports/index.html ${{ github.event_name != 'schedule' && '--no-risks' || '--time 30m' }}
+      - run: npx trial run --reporter pretty,github,junit=reports/results.xml,html=reports/index.html ${{ github.event_name != 'schedule' && '--no-risks' || '' }}
         env:
           # Pull requests and pushes keep their seed. Each night takes a new one.
           TRIAL_SEED: ${{ github.event_name == 'schedule' && github.run_id || 'fixed' }}

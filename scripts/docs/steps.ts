@@ -66,7 +66,7 @@ function scriptOfWorkflow(workflow: string): string {
   return Object.values(jobs)
     .flatMap(job => job.steps.flatMap(step => step.run ?? []))
     .join('\n')
-    .replace(/\$\{\{ github\.event_name != 'schedule' && '([^']*)' \|\| '[^']*' \}\}/g, '$1')
+    .replace(/\$\{\{ github\.event_name != 'schedule' && '([^']*)' \|\| '' \}\}/g, '$1')
 }
 
 export const programsNeededBy = (page: string): string[] =>

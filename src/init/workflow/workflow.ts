@@ -38,8 +38,8 @@ const REPORTERS = 'pretty,github,junit=reports/results.xml,html=reports/index.ht
 /** The recording of a `command`, finished or not. Its records and statements are not masked. */
 const RECORDINGS = 'session.jsonl*'
 const SEED = "${{ github.event_name == 'schedule' && github.run_id || 'fixed' }}"
-/** A pull request gets all required runs, however slow its runner is. Only the night searches beyond them. */
-const EXTENT = "${{ github.event_name != 'schedule' && '--no-risks' || '--time 30m' }}"
+/** There is no `--time`, which could end a job before its required runs. Only the night searches for risks. */
+const EXTENT = "${{ github.event_name != 'schedule' && '--no-risks' || '' }}"
 const NAMESPACES: WorkflowStep = {
   name: 'Allow the network namespaces that isolate the service',
   run: 'sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0',
