@@ -39,8 +39,6 @@ export interface WorkloadInput {
   generate(operations: readonly PlanOperation[], seed: number): readonly PlanOperation[]
   /** Generates one of the groups of `inputGroups` again, as it was before any shrinking. */
   regenerate(group: readonly InputOperation[]): Shrinkable<readonly InputOperation[]>
-  /** True if a condition has rewritten the generated value, which `regenerate` then does not give. */
-  isRewritten?(operation: InputOperation): boolean
   /** One line of a counterexample. */
   describe(operation: InputOperation): string
   /** The key that the record is sent with, which a feed may compute. */

@@ -24,11 +24,12 @@ export async function shrinkValues(failing: FailingInput, input: WorkloadInput):
   }
 }
 
-/** True if the user's arbitraries no longer generate some of the stored values. */
+/** True if the seeds of some stored values now give other values. */
 export const hasChangedArbitraries = (operations: readonly PlanOperation[], input: WorkloadInput): boolean =>
-  inputGroups(operations)
-    .filter(group => group[0]!.input !== undefined && !group.some(one => input.isRewritten?.(one)))
-    .some(group => regenerated(group, input) === undefined)
+  inputGroups(operations).some(group => isChanged(group, input))
+
+export const isChanged = (group: Group, input: WorkloadInput): boolean =>
+  group[0]!.input !== undefined && regenerated(group, input) === undefined
 
 /** Regenerates the stored values for their shrinker. Returns undefined if the arbitrary now generates others. */
 function regenerated(group: Group, input: WorkloadInput): Shrinkable<Group> | undefined {

@@ -9,6 +9,7 @@ import type { FailedTrial } from '../shrink-failure.ts'
 import { whyUnknown } from '../trial-result.ts'
 import type { RunWithPoints } from './move-fault.ts'
 import { missingFaults, passes, type PointSearch, type SearchedPoints, searchPoints } from './search-points.ts'
+import { whyOutdated } from './outdated-input.ts'
 import { hasChangedArbitraries } from '../../plan/shrink/shrink-values.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
@@ -35,6 +36,10 @@ export interface PinCheck {
   readonly warnings: readonly string[]
 }
 
+/** Samples cannot show every change that matters, such as one of a unit, or within bytes. */
+const CHANGED_ARBITRARIES =
+  'the arbitraries have changed, and the token has sent its stored values: check that they still fit your code'
+
 export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck> {
   const { isReported, checkers, signal } = pin
   const required = requiredFaults(first, pin)
@@ -47,9 +52,12 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
   const moved = best === first ? [] : [movedText(first, best, missed)]
   if (finding !== undefined) return { ...check, failed: { ...best, finding }, warnings: moved }
   // The author of a plan file may have chosen its values, too.
-  const why = whyUntested(best, required) ?? (pin.isRecorded ? whyOutdated(first) : undefined)
-  if (why === undefined) return { ...check, warnings: [...moved, ...lostChoices(first)] }
-  return { ...check, unknownReason: why, warnings: [] }
+  const { plan, workload } = first
+  const input = pin.isRecorded && hasUserCode(workload) ? workload.input : undefined
+  const why = whyUntested(best, required) ?? (input && whyOutdated(plan.operations, input))
+  if (why !== undefined) return { ...check, unknownReason: why, warnings: [] }
+  const changed = input && hasChangedArbitraries(plan.operations, input) ? [CHANGED_ARBITRARIES] : []
+  return { ...check, warnings: [...moved, ...lostChoices(first), ...changed] }
 }
 
 /** Ids of the faults that must fire. */
@@ -104,12 +112,6 @@ function movedText(first: RunWithPoints, { plan }: RunWithPoints, missed: readon
       : `${count(missed.length, 'fault')} did not fire as planned`
   return `${why}, so ${listed(moves)}`
 }
-
-/** The service may no longer understand the stored values, for example after a field was renamed. */
-const whyOutdated = ({ plan, workload }: RunWithPoints): UnknownReason | undefined =>
-  hasUserCode(workload) && hasChangedArbitraries(plan.operations, workload.input)
-    ? coded('outdated-input', 'the definition no longer generates the stored input, which may not reach the bug')
-    : undefined
 
 /** A random choice belongs to one message or disk write, and has no trigger that could be moved. */
 export function lostChoices({ plan: { choices }, result }: Pick<RunWithPoints, 'plan' | 'result'>): string[] {

@@ -37,6 +37,8 @@ import { cutShortBy, verdictOf, whyBasicFaultsUntried } from './sweep-results.ts
 import { SweepVariants } from './variants/sweep-variants.ts'
 import { coded } from '../../../../checkers/verdict.ts'
 import { planExperiments } from './plan-experiments.ts'
+import { whyOutdated } from '../../../trial/pins/outdated-input.ts'
+import { allInputOf } from '../../../trial/process/input-batches.ts'
 import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
 /** A share for a thread that joins later must last this long to outweigh the thread's start and reference runs. */
@@ -134,6 +136,7 @@ export class ProcessSubject implements Subject<Experiment> {
       ...(!service.definition.defaultCheck || options.isSurvey
         ? []
         : whyProgramUnchecked(baseline).map(text => coded('no-side-effects', text))),
+      whyOutdated(allInputOf(options.only?.input ?? []), this.runner.workload.input),
     ]
     if (reason !== undefined) scheduler.unknown(reason)
     if (planned !== undefined) await searchForRisks(this, planned, scheduler, options)

@@ -40,10 +40,6 @@ export function serviceInput(service: InputDefinition): WorkloadInput {
         return map(generateCall(service, first, seed), call => [call])
       return entity === undefined ? single.regenerate(group) : generateEntity(service, entity, seed)
     },
-    isRewritten(operation) {
-      const { isLarge, checked } = storedParts<StoredStep>(operation)
-      return isLarge === true || (checked === false && !isEntityStep(operation))
-    },
     describe: operation => describe(service, operation),
     keyOf: send => send.input?.entity?.key ?? wholeRecord(service, send, storedParts<StoredStep>(send)).key,
   }

@@ -118,7 +118,6 @@ function inputOf(clients: GeneratedClients, own: GeneratedOperations, others: Wo
       return others.generate(withReplaced(all, ofModule, own.generate(ofModule, seed)), seed)
     },
     regenerate: group => (isModuleOperation(group[0]!) ? own : others).regenerate(group),
-    isRewritten: one => !isModuleOperation(one) && others.isRewritten?.(one) === true,
     describe: one => (isModuleOperation(one) ? describeOperation(one) : others.describe(one)),
     finalLines: finalLinesOf(clients),
   }

@@ -3,10 +3,15 @@ import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { inputGroups, isInputOperation } from '../../../../src/config/input.ts'
 import type { PlanOperation } from '../../../../src/config/workload.ts'
-import { type EntityStep, fromResponse, type ServiceOptions, type Workload } from '../../../../src/index.ts'
-import { CATALOGUE } from '../../../../src/plan/conditions/catalogue.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
-import { generatePlan } from '../../../../src/plan/generate-plan.ts'
+import {
+  defineService,
+  type EntityStep,
+  fromResponse,
+  type ServiceOptions,
+  type Workload,
+} from '../../../../src/index.ts'
+import { commandOf } from '../../../../src/service/hosting/workload/command-workload.ts'
+import { allInputOf, generateBatches, RECORD_ADDING_CONDITIONS } from '../../../../src/trial/process/input-batches.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { shrinkWithInput } from '../../../../src/plan/shrink/shrink-with-input.ts'
 import { packPlan, unpackPlan } from '../../../../src/stored/tokens/pack-plan.ts'
@@ -15,12 +20,13 @@ import { FIRST_ID } from '../../../../src/service/side-effects.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import { loadData, showData, storeData, toJson } from '../../../../workloads/user/input/stored-data.ts'
 import { LONG } from '../../../long.ts'
-import { event, planOf, wallet } from './wallet.ts'
+import { event, planOf, WALLET, wallet } from './wallet.ts'
 import { addSecret, forgetSecrets } from '../../../../src/base/secrets/secrets.ts'
+import { whyOutdated } from '../../../../src/trial/pins/outdated-input.ts'
 import { hasChangedArbitraries } from '../../../../src/plan/shrink/shrink-values.ts'
 import { missedSinks, requiredSinks } from '../../../../src/service/verdict/baseline/required-sinks.ts'
 import { stepIn } from '../../verdict/model-service.ts'
-import { ofUser } from '../../../workloads/of-kind.ts'
+import { ofCommand, ofUser } from '../../../workloads/of-kind.ts'
 
 type Value = { readonly id: number; readonly cents: number; readonly type?: string }
 
@@ -88,20 +94,43 @@ describe('generated values', () => {
   })
 
   it.each([
-    ['single records', withFeed({ value: (id: number) => event(id).map(one => ({ ...one, text: 'one two three' })) })],
+    ['single records', withFeed({ value: (id: number, key: string) => event(id).map(one => ({ ...one, key })) })],
     ['entities', withSteps([step('open'), step('pay')])],
-  ])('of %s do not count as changed under any condition', LONG, (_, more) => {
-    const workload = wallet(more)
-    const changed = CATALOGUE.filter(({ name }) => {
-      const conditions = { [name]: name === 'recordSize' ? 2_000 : 5 }
-      const { operations } = generatePlan(
-        'a',
-        { ...DEFAULT_GENERATE_OPTIONS, workload: 'wallet', conditions },
-        workload,
-      )
-      return hasChangedArbitraries(operations, ofUser(workload).input)
-    })
-    expect(changed.map(({ name }) => name)).toEqual([])
+  ])('of %s for a real process are not outdated under conditions', LONG, (_, more) => {
+    const workload = ofCommand(defineService({ ...WALLET, command: ['node'], ...more }))
+    const conditions = Object.fromEntries(RECORD_ADDING_CONDITIONS.map(name => [name, 5]))
+    const operations = allInputOf(generateBatches(commandOf(workload), 'a', 1, conditions))
+    expect(whyOutdated(operations, workload.input)).toBeUndefined()
+  })
+
+  const FIELDS = {
+    cents: fc.nat(99),
+    type: fc.constantFrom('pay', 'refund'),
+    note: fc.string(),
+    tags: fc.dictionary(fc.string({ minLength: 1 }), fc.nat(9), { maxKeys: 2 }),
+    coupon: fc.option(fc.nat(9), { nil: undefined }),
+  }
+  const RENAMED = { cents: fc.constant(undefined), amount: fc.nat(99) }
+  const withFields = (fields: object, encode = (data: object): unknown => data) =>
+    wallet(withFeed({ value: (id: number) => fc.record({ id: fc.constant(id), ...FIELDS, ...fields }).map(encode) }))
+  const isOutdated = (operations: readonly PlanOperation[], workload: Workload): boolean =>
+    whyOutdated(operations, ofUser(workload).input) !== undefined
+
+  it.each([
+    ['a wider range', false, { cents: fc.nat(999), note: fc.string({ minLength: 1, maxLength: 30 }) }],
+    ['one more choice', false, { type: fc.constantFrom('open', 'pay', 'refund') }],
+    ['a new optional field', false, { reason: fc.option(fc.string(), { nil: undefined }) }],
+    ['a renamed field', true, RENAMED],
+    ['a renamed optional field', true, { coupon: fc.constant(undefined), voucher: FIELDS.coupon }],
+    ['a renamed choice', true, { type: fc.constantFrom('payment', 'refund') }],
+    ['another type', true, { cents: fc.nat(99).map(String) }],
+  ])('after %s are outdated: %s', LONG, (_, expected, fields) => {
+    for (const encode of [undefined, JSON.stringify]) {
+      const stored = planOf(withFields({}, encode)).operations.filter(isInputOperation).slice(0, 6)
+      const changed = withFields(fields, encode)
+      expect(hasChangedArbitraries(stored, ofUser(changed).input)).toBe(true)
+      expect(isOutdated(stored, changed)).toBe(expected)
+    }
   })
 
   it('stay as they are if the arbitrary has changed', async () => {

@@ -14,6 +14,8 @@ import {
 import { readExperimentToken, experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
 import { ProcessSubject } from '../../../../src/campaign/subjects/process/process-subject.ts'
+import { commandOf } from '../../../../src/service/hosting/workload/command-workload.ts'
+import { generateBatches } from '../../../../src/trial/process/input-batches.ts'
 import { checkPlan } from '../../../../src/trial/check-plan.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
@@ -160,4 +162,18 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
     only: readExperimentToken(token),
   })
   expect(await runSubjects([again], {})).toMatchObject([{ verdict: 'invalid' }])
+})
+
+it('does not pass the token of a real process after a field was renamed', LONG, async () => {
+  const command = [process.execPath, fileURLToPath(new URL('../../programs/wallet.cjs', import.meta.url))]
+  const service = (field: string) => {
+    const value = (id: number) => fc.record({ id: fc.constant(id), [field]: fc.nat(9) })
+    const feeds = [{ name: 'events', value }]
+    return ofCommand(defineService({ ...WALLET, command, feeds, defaultCheck: false, check: paysOnce }))
+  }
+  const only = { instances: 1, experiments: [], input: generateBatches(commandOf(service('amount')), 'a', 0) }
+  const replay = (field: string) =>
+    runSubjects([new ProcessSubject(service(field), { seed: 'a', faults: [], switches: {}, only })], {})
+  expect(await replay('cents')).toMatchObject([{ verdict: 'unknown', reason: expect.stringContaining('another form') }])
+  expect(await replay('amount')).toMatchObject([{ verdict: 'valid' }])
 })
