@@ -14,6 +14,7 @@ import { findWorkload } from '../../../workloads/index.ts'
 import { served } from '../../../workloads/served.ts'
 import { LONG } from '../../long.ts'
 import { withAnyState } from '../../../workloads/kinds.ts'
+import type { RunRecord } from '../../../workloads/run-record.ts'
 
 const statuses = ({ findings }: TrialResult, anomaly: string): readonly string[] => [
   ...new Set(findings.filter(one => one.anomaly === anomaly).map(({ status, known }) => known?.fix ?? status)),
@@ -105,7 +106,7 @@ describe('a duplicate by KAFKA-14359', () => {
     const original = (await runTrial(plan, plain)).history.length
     const workload = {
       ...plain,
-      check: (history: readonly unknown[]) =>
+      check: ({ history }: RunRecord) =>
         result(history.length === original ? {} : { verdict: 'invalid', findings: [other] }),
     }
     const { result: first, failure } = await checkPlan(plan, workload, { shrinkBudget: 0 })
