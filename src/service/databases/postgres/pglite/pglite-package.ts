@@ -53,13 +53,20 @@ export async function loadPglite(project: string): Promise<PglitePackage> {
     const folder = folderSeenFrom(join(from, 'package.json'))
     return folder === undefined ? [] : [{ folder, version: versionIn(folder) }]
   })
-  const hint = `run: npm install --save-dev --save-exact ${PGLITE}`
+  const hint = `run: ${installCommand(PACKAGE)}`
   if (found.length === 0) throw new TrialError('config', "'postgres' needs its own copy of PGlite", hint)
   const fitting = found.find(({ version }) => version === TRIED)
   if (fitting === undefined)
     throw new TrialError('config', `'postgres' needs its own copy of PGlite ${TRIED}, not ${found[0]!.version}`, hint)
   const loaded = (await import(pathToFileURL(join(fitting.folder, 'index.js')).href)) as Pick<PglitePackage, 'PGlite'>
   return { ...fitting, PGlite: loaded.PGlite }
+}
+
+/** Installs PGlite as the package in `folder` is installed. npm's global packages belong to no package.json. */
+export function installCommand(folder: string): string {
+  const [owner] = /^.*?[/\\](?=node_modules[/\\])/s.exec(folder) ?? []
+  const isGlobal = owner !== undefined && !existsSync(join(owner, 'package.json'))
+  return `npm install ${isGlobal ? '--global' : '--save-dev --save-exact'} ${PGLITE}`
 }
 
 function folderSeenFrom(file: string): string | undefined {
