@@ -23,10 +23,11 @@ export const inProcessNode: ServiceRuntime = {
       withHostPaths: incarnation.mounts.withHostPaths,
       volume(folder, file) {
         const overlay = new Overlay(incarnation, () => incarnation.mounts.seen(folder))
-        const path = overlay.pathOf(file)
+        const pathOf = (name: string): string => overlay.pathOf(incarnation.mounts.given(name))
+        const path = pathOf(file)
         overlay.makeDirectory(posix.dirname(path))
         overlay.syncNow(path)
-        return machineStorage(overlay)
+        return { ...machineStorage(overlay), pathOf }
       },
     }
   },

@@ -20,6 +20,9 @@ interface Mount {
 
 const asFolder = (path: string): string => (path.endsWith('/') ? path : `${path}/`)
 
+/** A service may use the name of such a folder, as `/data` or `/api`, for its own files and routes. */
+const isShort = (folder: string): boolean => /^\/(?:[^/]+\/)?$/.test(folder)
+
 /** Moves a path from below one folder to below another. Returns undefined if it is elsewhere. */
 function moved(path: string, from: string, to: string): string | undefined {
   if (path.startsWith(from)) return to + path.slice(from.length)
@@ -75,28 +78,45 @@ export class Mounts {
     )
   }
 
-  /** Resolves a path that the process names. It may be the host's, since a config file computes its paths there. */
+  /** Resolves a path that the process names. It may be the host's, which generated code and .env files contain. */
   resolve(folder: string, path: string): string {
-    const isOwn = this.onHost(path) !== undefined || this.mounts[0]!.host === '/'
+    const isOwn = this.onHost(path) !== undefined || this.isInShortFolder(path)
     return posix.resolve(folder, (isOwn ? undefined : this.known(path)) ?? path)
   }
 
-  /** Replaces the host's paths in a variable, an argument or a message, also in `file:` URLs. */
-  readonly withSeenPaths = (text: string): string => {
-    const mounts = this.mounts.filter(({ host }) => host !== '/')
-    if (!mounts.some(({ host }) => text.includes(posix.basename(host)) || text.includes('%'))) return text
-    const names = mounts.flatMap(({ host }) => [host.slice(0, -1), encodeURI(host.slice(0, -1))])
-    const escaped = names.map(name => name.replace(/[$()*+.?[\]^{|}\\]/g, '\\$&').replaceAll('/', '[/\\\\]'))
-    const inText = new RegExp(`(?<![\\w.-])(?:/(?=\\w:))?(${escaped.join('|')})(?![\\w.-])([^\\s'"]*)`, 'g')
-    return text.replace(inText, (_, name: string, rest: string) => {
-      const { seen } = mounts[names.indexOf(withSlashes(name)) >> 1] ?? mounts[0]!
-      return seen.slice(0, -1) + rest.replaceAll(sep, '/')
+  /** Replaces the host's paths in a message, also in `file:` URLs. */
+  readonly withSeenPaths = (text: string): string => this.replaced(text, () => true)
+
+  /**
+   * Replaces the host's paths in a value of the definition, which a config file computes there. Below a short folder,
+   * only an existing name shows that the value means the project.
+   */
+  readonly given = (text: string): string =>
+    this.replaced(text, (host, rest) => {
+      const [name] = /^\/[^/?,;:][^?,;:]*/.exec(rest) ?? []
+      return !isShort(host) || (name !== undefined && existsSync(join(host, name)))
     })
-  }
 
   /** Replaces the paths of existing files in what the process wrote, so that a message leads to the user's files. */
   readonly withHostPaths = (text: string): string =>
     text.replace(MOUNTED_PATH, path => this.existing(posix.normalize(path)) ?? path)
+
+  private isInShortFolder(path: string): boolean {
+    return this.mounts.some(({ host }) => isShort(host) && asFolder(path).startsWith(host))
+  }
+
+  private replaced(text: string, isOfHost: (host: string, rest: string) => boolean): string {
+    const mounts = this.mounts.filter(({ host }) => host !== '/')
+    if (!mounts.some(({ host }) => text.includes(posix.basename(host)) || text.includes('%'))) return text
+    const names = mounts.flatMap(({ host }) => [host.slice(0, -1), encodeURI(host.slice(0, -1))])
+    const escaped = names.map(name => name.replace(/[$()*+.?[\]^{|}\\]/g, '\\$&').replaceAll('/', '[/\\\\]'))
+    // What follows `://` is the host of a URL.
+    const inText = new RegExp(`(?<![\\w.-]|:/)(?:/(?=\\w:))?(${escaped.join('|')})(?![\\w.-])([^\\s'"]*)`, 'g')
+    return text.replace(inText, (all, name: string, rest: string) => {
+      const { host, seen } = mounts[names.indexOf(withSlashes(name)) >> 1] ?? mounts[0]!
+      return isOfHost(host, rest) ? seen.slice(0, -1) + rest.replaceAll(sep, '/') : all
+    })
+  }
 
   private mount(file: string): string {
     const [packages] = /^.*?\/node_modules\//s.exec(withSlashes(file)) ?? []

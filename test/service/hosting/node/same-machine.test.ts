@@ -4,11 +4,12 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { defineService } from '../../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
+import { ModuleResolver } from '../../../../src/service/hosting/node/modules/module-resolver.ts'
 import { Mounts } from '../../../../src/service/hosting/node/mounts.ts'
 import { ColumnarTrace } from '../../../../src/simulator/trace/columnar-trace.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
@@ -18,7 +19,7 @@ import { LONG } from '../../../long.ts'
 import { output, type TrialOptions } from './programs.ts'
 
 const OBSERVER = join(import.meta.dirname, 'observer')
-const SEEN = JSON.parse(readFileSync(join(OBSERVER, 'seen.json'), 'utf8')) as object
+const SEEN = JSON.parse(readFileSync(join(OBSERVER, 'seen.json'), 'utf8')) as Record<string, unknown[]>
 const STORES_ALL = `import { observe } from './observe.mjs'
 console.log(JSON.stringify(await observe()))`
 
@@ -69,7 +70,18 @@ it('lets a service store all that it observes, with the same digests in two fold
   }
   const first = await storedIn(clone())
   // These name the program, its host and its packages, which the test above lacks.
-  const own = { process: expect.anything(), os: expect.anything(), folders: expect.anything() }
+  const host = expect.stringMatching(/^client-\d$/)
+  const variables = {
+    NODE_ENV: 'production',
+    HOSTNAME: host,
+    KAFKA_BROKERS: expect.stringMatching(/^broker-1:9092/),
+  }
+  const root = ['app', 'data', 'dev', 'etc', 'home', 'mnt', 'run', 'tmp', 'var']
+  const own = {
+    process: SEEN['process']!.with(1, ['/usr/local/bin/node', '/app/store.mjs']).with(-1, variables),
+    os: SEEN['os']!.with(2, host),
+    folders: SEEN['folders']!.with(0, root).with(-1, root),
+  }
   expect([first.verdict, first.stored]).toEqual(['valid', [{ ...SEEN, ...own }]])
   expect(await storedIn(clone('two words', 'deep'), { trace: new ColumnarTrace() })).toEqual(first)
 })
@@ -104,4 +116,26 @@ it('ends the project at its clone, whatever lies above it', () => {
   const project = clone('service')
   writeFileSync(join(project, '..', 'package.json'), '{}')
   expect(new Mounts(project).seen(join(project, 'main.js'))).toBe('/app/main.js')
+})
+
+it("leaves a service's own paths and variables alone in a clone with a short path", () => {
+  // Every host of these tests has this folder, with `bin` in it.
+  const mounts = new Mounts('/usr')
+  const own = ['/usr', '/usr/', '/usr/state.db', '--base=/usr/orders', 'http://usr/bin']
+  expect(own.map(mounts.given)).toEqual(own)
+  expect(['/usr/state.db', '/usr/bin'].map(path => mounts.resolve('/app', path))).toEqual(['/usr/state.db', '/usr/bin'])
+  expect(['/usr/bin', 'file:///usr/bin?a'].map(mounts.given)).toEqual(['/app/bin', 'file:///app/bin?a'])
+})
+
+it.each([
+  ['require', 'MODULE_NOT_FOUND'],
+  ['import', 'ERR_MODULE_NOT_FOUND'],
+] as const)('lets %s find no module by a name in another case', (kind, code) => {
+  const project = clone()
+  const resolver = new ModuleResolver()
+  // This is what the resolver finds on Windows and macOS.
+  vi.spyOn(resolver as unknown as { find(): string }, 'find').mockReturnValue(join(project, 'Common.cjs'))
+  expect(() => resolver.resolve('./Common.cjs', join(project, 'store.mjs'), kind)).toThrow(
+    expect.objectContaining({ code }),
+  )
 })

@@ -82,7 +82,7 @@ function identityOf({ surroundings, mounts }: Incarnation, { output, builtin }: 
   let folder = mounts.seen(options.folder)
   const entry = mounts.seen(options.entry)
   noteGiven([...Object.values(options.environment), ...options.args], options.folder)
-  const given = Object.entries(options.environment).map(([name, value]) => [name, mounts.withSeenPaths(value)])
+  const given = Object.entries(options.environment).map(([name, value]) => [name, mounts.given(value)])
   const usual = { NODE_ENV: 'production', HOSTNAME: surroundings.env.node }
   const env = environmentOf({ ...usual, ...Object.fromEntries(given) }, surroundings.readsVariable)
   return {
@@ -92,7 +92,7 @@ function identityOf({ surroundings, mounts }: Incarnation, { output, builtin }: 
     title: 'node',
     arch: 'x64',
     platform: 'linux',
-    argv: [NODE, entry, ...options.args.map(mounts.withSeenPaths)],
+    argv: [NODE, entry, ...options.args.map(mounts.given)],
     argv0: 'node',
     execArgv: [],
     execPath: NODE,

@@ -2,7 +2,7 @@
  * Resolves the module specifiers of a simulated service to files, with oxc-resolver. It follows Node's rules for
  * JavaScript, and those of runners such as tsx for TypeScript. The result is the same on all versions of Node.
  */
-import { existsSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { builtinModules, createRequire } from 'node:module'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -42,6 +42,7 @@ export class ModuleResolver {
   /** Caches paths by importing file, kind and specifier. */
   private readonly resolved = new Map<string, { readonly [kind in Kind]: Map<string, string> }>()
   private readonly factories = new Map<string, Oxc.ResolverFactory>()
+  private readonly listings = new Map<string, readonly string[]>()
   /** All other resolvers are cloned from this one, so that they share its cache. */
   private first: Oxc.ResolverFactory | undefined = undefined
 
@@ -74,8 +75,32 @@ export class ModuleResolver {
     const name = isUrl ? fileURLToPath(new URL(id, pathToFileURL(from))) : id
     // TypeScript may import from a package that has only types.
     const found = this.find(name, from, kind) ?? (TYPED.test(from) ? this.typesOf(name, from) : undefined)
-    if (found !== undefined) return found
-    // Node's resolver throws the authentic error, and also finds a file created after its folder was cached.
+    const file = found ?? this.byNode(name, id, from, kind, isUrl)
+    if (this.hasOtherCase(file, from)) throw notFound(name, from, kind)
+    return file
+  }
+
+  /** Windows and macOS find a name in any case, but Linux does not. The folders above `from` are taken as they are. */
+  private hasOtherCase(file: string, from: string): boolean {
+    for (let at = file; dirname(at) !== at && !join(from, sep).startsWith(at + sep); at = dirname(at)) {
+      const names = this.namesIn(dirname(at))
+      const name = basename(at)
+      if (!names.includes(name) && names.some(one => one.toLowerCase() === name.toLowerCase())) return true
+    }
+    return false
+  }
+
+  private namesIn(folder: string): readonly string[] {
+    try {
+      if (!this.listings.has(folder)) this.listings.set(folder, readdirSync(folder))
+    } catch {
+      // A folder may let a user pass without letting them list it.
+    }
+    return this.listings.get(folder) ?? []
+  }
+
+  /** Node's resolver throws the authentic error, and also finds a file created after its folder was cached. */
+  private byNode(name: string, id: string, from: string, kind: Kind, isUrl: boolean): string {
     if (kind === 'require') return createRequire(from).resolve(name)
     if (isUrl && statSync(name, { throwIfNoEntry: false })?.isFile() === true) return realpathSync(name)
     throw this.importError(name, id, from)
@@ -163,6 +188,12 @@ export class ModuleResolver {
         )
       : codedError('ERR_MODULE_NOT_FOUND', `Cannot find module '${path}' ${imported}${hint}`)
   }
+}
+
+function notFound(name: string, from: string, kind: Kind): Error {
+  const text = `Cannot find module '${name}'`
+  if (kind === 'import') return codedError('ERR_MODULE_NOT_FOUND', `${text} imported from ${from}`)
+  return Object.assign(codedError('MODULE_NOT_FOUND', `${text}\nRequire stack:\n- ${from}`), { requireStack: [from] })
 }
 
 /** The condition `node-addons` is left out, as with `node --no-addons`. */

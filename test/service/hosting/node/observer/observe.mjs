@@ -103,6 +103,7 @@ const PROBES = {
     Error.prepareStackTrace = prepareStackTrace
     return [Error.stackTraceLimit, nested(20).length]
   },
+  'module in wrong case': () => require('./Common.cjs'),
   zone: () => [new Date(0).toString(), (1234.5).toLocaleString()],
 }
 
