@@ -80,7 +80,7 @@ export const ZONE_SOURCES: Record<'process' | 'trial', ZoneSource> = {
   trial: () => undefined,
 }
 
-export const currentZone: ZoneSource = () => ZONE_SOURCES.process() ?? ZONE_SOURCES.trial()
+const currentZone: ZoneSource = () => ZONE_SOURCES.process() ?? ZONE_SOURCES.trial()
 
 const ISO_DAY = /^(?:\d{4}|[+-]\d{6})(?:-\d\d){0,2}$/
 /** V8 reads these names after any number, and an offset after the time. */
