@@ -51,6 +51,7 @@ const BRIEF_NOTES: Readonly<Record<Exclude<Note['kind'], 'race'>, string>> = {
   unsimulated: 'code that ran outside the simulation',
   error: 'errors without a fault',
   exit: 'crashes of your process',
+  denied: 'a statement that MySQL denied',
 }
 
 export function printPass(outcome: CampaignOutcome, options: PassOptions, output: SummaryOutput): void {

@@ -26,6 +26,7 @@ import { serversFolder } from './stores/real-server.ts'
 import { StoreMachine, type StoreObservers } from './stores/store-machine.ts'
 import { usesDefaultCheck } from '../definition/resolve-service.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
+import { ServiceActivity } from '../hosting/service-activity.ts'
 import type { HostContext, ServiceState } from '../hosting/service-state.ts'
 import { RowWrites } from '../hosting/row-writes.ts'
 import { Dependencies } from '../hosting/dependencies/dependencies.ts'
@@ -172,7 +173,12 @@ export class StoreHost {
       serve: (env: Env) =>
         this.serve(
           env,
-          { rowWrites: new RowWrites(), dependencies: new Dependencies(), traffic: undefined },
+          {
+            rowWrites: new RowWrites(),
+            dependencies: new Dependencies(),
+            traffic: undefined,
+            activity: new ServiceActivity(),
+          },
           runs++ === 0,
         ),
       failure: () => this.failure,

@@ -77,9 +77,9 @@ function recordInput(runState: ServiceState): InputRecord {
 }
 
 function recordActivity(activity: ServiceActivity): ActivityRecord {
-  const { refusal, unsupported, failedPrograms, loggedErrors, lastOutput } = activity
+  const { refusal, unsupported, denied, failedPrograms, loggedErrors, lastOutput } = activity
   const { all: crashes, concludedAt } = activity.crashes
-  return { refusal, unsupported, crashes, concludedAt, failedPrograms, loggedErrors, lastOutput }
+  return { refusal, unsupported, denied, crashes, concludedAt, failedPrograms, loggedErrors, lastOutput }
 }
 
 function recordTraffic(traffic: ServiceTraffic, installed: Project['installed']): TrafficRecord {

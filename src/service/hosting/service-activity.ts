@@ -58,6 +58,8 @@ export class ServiceActivity {
   refusal: string | undefined = undefined
   /** The first request in an API version that the cluster does not serve. The client may only have been probing. */
   unsupported: string | undefined = undefined
+  /** The state of the server for which MySQL has denied statements, such as `PERFORMANCE_SCHEMA`. */
+  readonly denied = new Set<string>()
   readonly crashes = new Crashes()
   /** Holds the first `MAX_LOGGED_ERRORS` errors. */
   readonly loggedErrors: LoggedError[] = []

@@ -121,6 +121,8 @@ export interface ActivityRecord {
   readonly refusal: string | undefined
   /** The first request in an API version that the cluster does not serve. The client may only have been probing. */
   readonly unsupported: string | undefined
+  /** The state of the server for which MySQL has denied statements. */
+  readonly denied: ReadonlySet<string>
   readonly crashes: readonly Crash[]
   /** When the trial told the processes to stop. Exits after this time are expected. */
   readonly concludedAt: Micros | undefined

@@ -7,6 +7,7 @@ import type { CheckResult } from '../../../checkers/contract.ts'
 import { coded, unknownResult, untrusted } from '../../../checkers/verdict.ts'
 
 import { KnownWrites } from '../hosting/coverage/known-writes.ts'
+import { denialNotes } from './observation/notes.ts'
 import { serviceVerdict } from './service-verdict.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
@@ -32,5 +33,7 @@ export function checkService(
     ...(code && { code }),
     ...sentWrites(definition, trial.writePoints),
   }
-  return userCheck?.whyUntrusted === undefined ? result : untrusted(result, userCheck.whyUntrusted)
+  const notes = [...(result.notes ?? []), ...denialNotes(run)]
+  const noted = { ...result, ...(notes[0] && { notes }) }
+  return userCheck?.whyUntrusted === undefined ? noted : untrusted(noted, userCheck.whyUntrusted)
 }

@@ -10,6 +10,7 @@ import { consumerRunOf, unexplainedRereads, unexplainedSkips } from './positions
 import { writesByContent } from './positions/writes-by-content.ts'
 import { clientBugAttributor, attributeRefusals } from './attribution.ts'
 import type { ServiceRecord } from '../record/service-record.ts'
+import { denialNotes } from './observation/notes.ts'
 import { appliedConditions } from './accounting/applied-conditions.ts'
 import { checkCrashes } from '../../../workloads/user/operations/crashes.ts'
 import { recordedStats } from '../../../workloads/user/scripts/run-checkers.ts'
@@ -41,6 +42,7 @@ export function operationsVerdict(
   const recovery = recoveryVerdict(trial, references)
   const result = checkOperations(module, trial, { references, ofInput, ofCrashes: crashes.findings, recovery })
   const notes = [...(result.notes ?? []), ...(references.adapted?.notes ?? []), ...crashes.notes, ...recovery.notes]
+  if (ofInput === undefined) notes.push(...denialNotes(trial))
   return { ...appliedConditions(trial), ...result, ...recordedStats(trial), ...(notes[0] && { notes }) }
 }
 

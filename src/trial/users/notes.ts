@@ -26,6 +26,7 @@ export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
   unsimulated: 'warning',
   error: 'warning',
   exit: 'warning',
+  denied: 'warning',
 }
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
@@ -89,7 +90,7 @@ export function noteText(note: Note & Partial<CampaignNote>): string {
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
   if (kind === 'exit') return `${text}, ${count(amount, 'time')} ${inTrials}`.trim()
   if (kind === 'error') return `${text}, ${count(amount, 'time')} without a fault ${inTrials}`.trim()
-  if (kind === 'race' || kind === 'sink' || kind === 'recovery' || kind === 'unsimulated')
+  if (kind === 'race' || kind === 'sink' || kind === 'recovery' || kind === 'unsimulated' || kind === 'denied')
     return inTrials === '' ? text : `${inTrials}: ${text}`
   const where = seed === undefined ? '' : ` (seed ${seed}; ${count(trials!, 'trial')} with such a note)`
   if (kind === 'setting') return `${text}${where}. List the topic in \`writes\`, so that trials are generated for it.`

@@ -22,7 +22,7 @@ import {
 } from './packets.ts'
 import { Response } from './response.ts'
 import { type Request, SessionStatements } from './session-statements.ts'
-import { denialOf, repeatableSql, statementsOf, withValues } from './sql.ts'
+import { deniedIn, repeatableSql, statementsOf, withValues } from './sql.ts'
 import { Prepared, withJsonType, withName } from './values.ts'
 
 /** What the sessions share from a start of the simulated server until it crashes. */
@@ -128,8 +128,10 @@ export class MysqlSession implements StoreSession {
   }
 
   private denied(sql: string): Response | undefined {
-    const denial = denialOf(sql)
-    if (denial === undefined) return undefined
+    const what = deniedIn(sql)
+    if (what === undefined) return undefined
+    this.process.machine.options.runState.activity.denied.add(what)
+    const denial = `Access denied; a trial does not show ${what}, which differs between runs`
     const response = Response.of(errorPayload(ACCESS_DENIED, '42000', denial))
     this.client.ran(() => ({ sql: asText(sql), result: response.describe(sql) }))
     return response

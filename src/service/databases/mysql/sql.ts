@@ -96,13 +96,10 @@ const SERVER_STATE = [
 ]
 
 /**
- * Returns why a service may not run a statement that reads the server's state. Libraries send such statements to learn
+ * Returns the state of the server that a statement reads, for which it is denied. Libraries send such statements to learn
  * about their server, and go on after an error, since many accounts lack the privilege.
  */
-export function denialOf(sql: string): string | undefined {
-  const what = serverStateIn(codeOf(sql))
-  return what && `Access denied; a trial does not show ${what}, which differs between runs`
-}
+export const deniedIn = (sql: string): string | undefined => serverStateIn(codeOf(sql))
 
 const serverStateIn = (code: string): string | undefined =>
   SERVER_STATE.flatMap(pattern => pattern.exec(code)?.[0].trim().toUpperCase() ?? [])[0]

@@ -15,7 +15,7 @@ import { shortened } from '../../../base/text/shortened.ts'
 import type { ServiceState } from '../../hosting/service-state.ts'
 
 /** What a database server tells of its work. */
-export type StoreObservers = Pick<ServiceState, 'rowWrites' | 'dependencies' | 'traffic'>
+export type StoreObservers = Pick<ServiceState, 'rowWrites' | 'dependencies' | 'traffic' | 'activity'>
 
 /** The delay between running a request and sending its response, so that a fault can fall in between. */
 const RESPOND_US = { least: 50, range: 500 }

@@ -27,6 +27,15 @@ interface Wait {
   readonly us: Micros
 }
 
+/** A service may have failed because of a denial, or have passed without the code that uses the result. */
+export const denialNotes = ({ activity }: ServiceRecord): Note[] =>
+  [...activity.denied].map(what => ({
+    kind: 'denied',
+    sink: what,
+    amount: 1,
+    text: `MySQL denied a statement with ${what} (error 1227). If production allows it, the service may act differently there.`,
+  }))
+
 export const baselineNotes = (run: ServiceRecord): readonly Note[] =>
   withoutFaults(run, Infinity).notes.map(note => ({ ...note, isOfBaseline: true }))
 

@@ -5,9 +5,11 @@ import { MYSQL } from '../../../../src/service/databases/mysql/engine.ts'
 import * as mysql from '../../../../src/service/databases/mysql/packets.ts'
 import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
+import { denialNotes } from '../../../../src/service/verdict/observation/notes.ts'
+import { warningTexts } from '../../../../src/trial/users/notes.ts'
 import { LONG } from '../../../long.ts'
 import { trial } from '../../hosting/node/programs.ts'
-import { newServiceState } from '../../records.ts'
+import { newServiceState, serviceRecordOf } from '../../records.ts'
 
 const repeated = (times: number, ...statements: string[]) => Array.from({ length: times }, () => statements).flat()
 
@@ -33,16 +35,15 @@ describe('a single statement in MySQL', LONG, () => {
       create table notes (id int auto_increment primary key, value int)`)
     const { simulation, run, lines } = trial({ client: sessions.map(sessionOf).join('\n'), store: '' })
     const machine = simulation.machine('store')
+    const runState = newServiceState()
     machine.stop()
     machine.start(env =>
-      server.serve(
-        new StoreMachine({ store: 'mysql', env, runState: newServiceState(), isFirst: true, guarded: work => work() }),
-      ),
+      server.serve(new StoreMachine({ store: 'mysql', env, runState, isFirst: true, guarded: work => work() })),
     )
     await run(1)
     expect(simulation.crashes).toEqual([])
     const notes = server.query('select value from shop.notes order by id') as { value: number }[]
-    return { notes: notes.map(({ value }) => value), responses: lines['client']!.join('') }
+    return { notes: notes.map(({ value }) => value), responses: lines['client']!.join(''), runState }
   }
 
   it('becomes visible out of the order of ids, so that a relay with `id > last` skips rows', async () => {
@@ -80,9 +81,13 @@ describe('a single statement in MySQL', LONG, () => {
 
   it("gets an ordinary error for the server's state, after which a library such as Flyway goes on", async () => {
     const probes = ['select * from performance_schema.global_variables', 'show master status']
-    const { notes, responses } = await runSessions([...probes, 'insert into notes (value) values (7)'])
+    const { notes, responses, runState } = await runSessions([...probes, 'insert into notes (value) values (7)'])
     const denied = mysql.errorPayload(1227, '42000', 'Access denied').toString('hex')
     expect([responses.split(denied).length - 1, notes]).toEqual([probes.length, [7]])
+    expect(warningTexts(denialNotes(serviceRecordOf(runState)))).toEqual([
+      expect.stringContaining('denied a statement with PERFORMANCE_SCHEMA (error 1227)'),
+      expect.stringContaining('denied a statement with SHOW MASTER (error 1227)'),
+    ])
   })
 
   it('leaves its session as a real server does', async () => {
