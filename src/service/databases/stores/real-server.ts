@@ -7,11 +7,14 @@ import { randomBytes } from 'node:crypto'
 import { chmodSync, chownSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { WaitingTime } from '../../../base/runtime/waiting-time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { Bridge, type Handle } from './bridge.ts'
 import { Framer, type SizeOf } from './framer.ts'
 
+/** It does not count the time for which a busy machine holds the server up. */
 const WATCHDOG_MS = 60_000
+const LOOK_EVERY_MS = 500
 /** The path of a Unix socket has about 100 bytes at most. */
 const MAX_TEMPORARY_PATH = 50
 const RETRY_MS = 5
@@ -35,6 +38,13 @@ export function serversFolder(): string {
   return Buffer.byteLength(temporary) > MAX_TEMPORARY_PATH ? '/tmp' : temporary
 }
 
+/** @param wait returns false after so much real time */
+function waitWithin(limitMs: number, wait: (ms: number) => boolean): boolean {
+  const waited = new WaitingTime()
+  while (!wait(LOOK_EVERY_MS)) if (waited.add(LOOK_EVERY_MS) >= limitMs) return false
+  return true
+}
+
 export class RealServer {
   /** The working directory of the server's programs. Only the current user and the server can enter it. */
   readonly folder: string
@@ -56,7 +66,7 @@ export class RealServer {
     const parent = this.owner === undefined || isPublic(serversFolder()) ? serversFolder() : '/tmp'
     const path = (this.folder = join(parent, `trial-store-${randomBytes(6).toString('hex')}`))
     const keeper = (this.keeper = this.bridge.open(id => ({ kind: 'folder', id, path })))
-    this.bridge.until(() => keeper.isOpened || keeper.end !== undefined, WATCHDOG_MS)
+    this.until(() => keeper.isOpened || keeper.end !== undefined, WATCHDOG_MS)
     if (!keeper.isOpened || keeper.end !== undefined)
       throw new TrialError('output', `the folder for ${title} could not be created in ${parent}`, keeper.end?.trim())
     if (this.owner === undefined) return
@@ -84,7 +94,7 @@ export class RealServer {
   run(path: string, args: readonly string[]): string {
     this.start(path, args)
     const process = this.process!
-    if (!this.bridge.until(() => process.end !== undefined, this.watchdogMs)) this.fail(`has not ended ${path}`)
+    if (!this.until(() => process.end !== undefined)) this.fail(`has not ended ${path}`)
     if (!process.end!.endsWith('exit status 0\n')) this.fail(`could not run ${path}`)
     this.process = undefined
     return process.end!
@@ -93,7 +103,8 @@ export class RealServer {
   /** Connects as soon as the server listens. `socket` is a path relative to the folder. */
   connect(socket: string, sizeOf: SizeOf): Wire {
     const path = resolve(this.folder, socket)
-    for (let waited = 0; waited < this.watchdogMs; waited += RETRY_MS) {
+    const waited = new WaitingTime()
+    while (waited.add(RETRY_MS) < this.watchdogMs) {
       const handle = this.bridge.open(id => ({ kind: 'connect', id, path }))
       const wire = new Wire(this, handle, sizeOf)
       this.waitFor(() => handle.isOpened || handle.end !== undefined)
@@ -105,13 +116,15 @@ export class RealServer {
 
   /** Waits until data from the server make the condition true, and fails if the server hangs. */
   waitFor(condition: () => boolean): void {
-    if (!this.waitAtMost(this.watchdogMs, condition)) this.fail(`has not responded for ${this.watchdogMs / 1_000} s`)
+    if (!waitWithin(this.watchdogMs, ms => this.waitAtMost(ms, condition)))
+      this.fail(`has not responded for ${this.watchdogMs / 1_000} s`)
   }
 
   /** Calls `isDone`, which may query the server, until it returns true, and fails if that takes too long. */
   poll(isDone: () => boolean, everyMs = 1): void {
-    for (let waited = 0; !isDone(); waited += everyMs) {
-      if (waited >= this.watchdogMs) this.fail(`has not come to rest for ${this.watchdogMs / 1_000} s`)
+    const waited = new WaitingTime()
+    while (!isDone()) {
+      if (waited.add(everyMs) >= this.watchdogMs) this.fail(`has not come to rest for ${this.watchdogMs / 1_000} s`)
       this.waitAtMost(everyMs, () => false)
     }
   }
@@ -151,7 +164,11 @@ export class RealServer {
 
   private end(handle: Handle): void {
     this.bridge.send({ kind: 'close', id: handle.id })
-    this.bridge.until(() => handle.end !== undefined, WATCHDOG_MS)
+    this.until(() => handle.end !== undefined, WATCHDOG_MS)
+  }
+
+  private until(condition: () => boolean, limitMs = this.watchdogMs): boolean {
+    return waitWithin(limitMs, ms => this.bridge.until(condition, ms))
   }
 }
 

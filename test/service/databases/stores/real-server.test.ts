@@ -1,7 +1,7 @@
 /** The host of real servers, tried with a server for Node that echoes lines. It needs none of the stores. */
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it, vi } from 'vitest'
@@ -14,7 +14,11 @@ import { LONG } from '../../../long.ts'
 const ECHO = `require('node:net').createServer(socket => socket.on('data', bytes => {
   const line = String(bytes)
   if (line === 'die\\n') console.log('last words'), process.exit(3)
-  else if (line !== 'hang\\n') socket.write(line === 'pid\\n' ? process.pid + '\\n' : bytes)
+  else if (line === 'compute\\n') {
+    for (let i = 0; i < 7; i++) require('node:child_process').spawn('sh', ['-c', 'while :; do :; done'])
+    for (const before = process.cpuUsage(); process.cpuUsage(before).user < 400_000; ) for (let i = 0; i < 1e6; ) i++
+    socket.write(bytes)
+  } else if (line !== 'hang\\n') socket.write(line === 'pid\\n' ? process.pid + '\\n' : bytes)
 })).listen('s')`
 const sizeOf = (bytes: Buffer): number => bytes.indexOf(10) + 1
 
@@ -60,6 +64,18 @@ it.each([
   if (line === 'hang') expect(onWait.mock.calls.length).toBeGreaterThan(4)
   expect(await isRunning(pid)).toBe(false)
   server.remove()
+})
+
+it.runIf(process.platform === 'linux')('waits for a server that shares its processor with seven loops', LONG, () => {
+  const { server, ask } = echo(2_500)
+  const pid = ask('pid')
+  const processor = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'latin1'))![1]!
+  execFileSync('taskset', ['-pc', processor, pid])
+  try {
+    expect(ask('compute')).toBe('compute')
+  } finally {
+    server.remove()
+  }
 })
 
 const SOURCE = join(PACKAGE, 'src/service/databases/stores/real-server.ts')
