@@ -3,6 +3,7 @@
  * stored plans and the seed. Time only adds trials to the rows that hold.
  */
 import type { MetadataMode } from '../config/cluster.ts'
+import { ThreadBudget } from './subjects/simulation/executors/thread-budget.ts'
 import { WorkerPool } from './subjects/simulation/executors/worker-pool.ts'
 import { parallelSubject } from './subjects/core/parallel-cases.ts'
 import { runSubjects } from './subjects/core/run-subjects.ts'
@@ -21,6 +22,8 @@ export interface GuaranteesOptions extends RowOptions {
   /** With `withoutMechanism` only rows that hold. */
   readonly rows: readonly GuaranteeRow[]
   readonly jobs: number
+  /** True: `jobs` is only the most, and `ThreadBudget` decides. */
+  readonly hasBudget?: boolean
   /** The rows that hold get more trials until this much wall time has passed since the start; 0: none. */
   readonly timeMs: number
   readonly signal?: AbortSignal
@@ -55,18 +58,21 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
   const isShort = options.timeMs === 0 && !(options.withoutMechanism && options.isFresh)
   const poolAt = (place: number): WorkerPool | undefined => (isShort && place === 0 ? undefined : new WorkerPool())
   const lanes = Array.from({ length: jobs }, (_, place): Lane => ({ pool: poolAt(place), baseSeed, signal, onRun }))
+  const remaining = () => ({ trials: Infinity, ms: outcomes.size < rows.length ? Infinity : end - Date.now() })
+  const budget = options.hasBudget === true ? new ThreadBudget(jobs, 0, remaining) : undefined
   const outcomes = new Map<GuaranteeRow, RowOutcome>()
   const holding: RowMeasurement[] = []
 
-  const measureOn = (lane: Lane) => async (row: GuaranteeRow) => {
+  const measureOn = (lane: Lane, place: number) => async (row: GuaranteeRow) => {
     const measurement = new RowMeasurement(row, lane, options)
     const outcome = await measurement.measure()
     if (row.without !== undefined && row.lacks === undefined && !options.withoutMechanism) holding.push(measurement)
     outcomes.set(row, outcome)
+    budget?.onResult(place)
     await options.onRow(outcome)
     return outcome
   }
-  const addTrialsOn = (lane: Lane) => async (batch: number, scheduler: Scheduler<number>) => {
+  const addTrialsOn = (lane: Lane, place: number) => async (batch: number, scheduler: Scheduler<number>) => {
     const unbroken = holding.filter(({ trials }) => trials.failures.length === 0)
     const measurement = unbroken[batch % unbroken.length]
     if (measurement === undefined) return scheduler.giveUp()
@@ -74,15 +80,22 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
     const enough = (): boolean => scheduler.limit !== undefined
     await trials.run(lane, { name: String(batch + 1), maxTrials: MORE_TRIALS, enough, shrinkBudget: SHRINK_BUDGET })
     outcomes.set(trials.row, measurement.safeOutcome())
+    budget?.onResult(place)
   }
 
   try {
-    const table = { name: 'the rows', cases: inTableOrder(rows), workers: lanes.map(measureOn) }
+    const table = { name: 'the rows', cases: inTableOrder(rows), workers: lanes.map(measureOn), budget }
     await runSubjects([parallelSubject(table, options.onNextRow)], { signal })
-    const more = { name: 'the rows that hold', cases: (batch: number) => batch, workers: lanes.map(addTrialsOn) }
+    const more = {
+      name: 'the rows that hold',
+      cases: (batch: number) => batch,
+      workers: lanes.map(addTrialsOn),
+      budget,
+    }
     const timeMs = end - Date.now()
     if (timeMs > 0) await runSubjects([parallelSubject(more)], { signal, timeMs })
   } finally {
+    budget?.end()
     await Promise.all(lanes.map(({ pool }) => pool?.close()))
   }
   return rows.flatMap(row => outcomes.get(row) ?? [])

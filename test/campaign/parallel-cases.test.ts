@@ -37,3 +37,9 @@ it('returns no partial results after an interrupt', async () => {
   await expect(results).rejects.toBe(INTERRUPTED)
   expect(ended).toEqual([1, 9])
 })
+
+it('gives no case to a worker for which the budget has no room', async () => {
+  const workers = [0, 1, 2].map(place => async () => place)
+  const places = await runAllCases({ name: 'places', cases: [1, 2, 3, 4], workers, budget: { threads: 2 } }, {})
+  expect(new Set(places)).toEqual(new Set([0, 1]))
+})

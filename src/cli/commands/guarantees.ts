@@ -164,6 +164,8 @@ async function measureTable(context: GuaranteesContext<GuaranteesFlags>): Promis
   const asked = { baseSeed: flags.seed, rows, jobs, timeMs, withoutMechanism, isFresh, signal }
   const outcomes = await measureGuarantees({
     ...asked,
+    // Without `--time`, there are few workers anyway.
+    hasBudget: flags.jobs === undefined && timeMs > 0,
     plans: storedPlans(mode),
     onRun: (row, phase) => progress?.show(row, phase),
     onRow: async outcome => {

@@ -70,6 +70,7 @@ function chooseDefects(flags: SelftestFlags) {
 
 async function selftest(command: Command, flags: SelftestFlags, output: CliOutput): Promise<ExitCode> {
   const timeMs = duration('--time', flags.time)
+  const hasDefaultJobs = flags.jobs === undefined
   const jobs = flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const clean = wholeNumber('--clean', flags.clean, 1, 1_000_000)
   const { metadata, defects } = chooseDefects(flags)
@@ -89,6 +90,7 @@ async function selftest(command: Command, flags: SelftestFlags, output: CliOutpu
     baseSeed: flags.seed,
     trials: clean,
     jobs,
+    hasDefaultJobs,
     // 0: no shrinking, and no trial runs twice.
     shrinkBudget: 0,
     verifyEvery: 0,
@@ -108,6 +110,7 @@ async function selftest(command: Command, flags: SelftestFlags, output: CliOutpu
       timeMs,
       trials: Number.POSITIVE_INFINITY,
       jobs,
+      hasDefaultJobs,
       onTrial: trials => output.progress(`searching for ${defect}: ${count(trials, 'trial')}`),
     })
     const isFound = found.trials !== undefined

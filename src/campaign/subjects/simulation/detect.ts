@@ -36,6 +36,8 @@ export interface DetectOptions {
   readonly timeMs: number
   readonly trials: number
   readonly jobs: number
+  /** True: `jobs` is only the most. */
+  readonly hasDefaultJobs?: boolean
   /** Executions for shrinking the failure; 0: none. */
   readonly shrinkBudget?: number
   readonly pool?: WorkerPool
