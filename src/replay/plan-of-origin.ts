@@ -1,6 +1,6 @@
 /** Records what decides the plan of a trial besides its seed, and generates that plan again. */
 import type { Workload } from '../../workloads/contract.ts'
-import { inRegionOf } from '../../workloads/user/globals/trial-zone.ts'
+import { withZoneAndLocale } from '../../workloads/user/globals/trial-zone.ts'
 import { CLUSTER_FAMILIES } from '../nemesis/fault.ts'
 import {
   ALL_FAMILIES,
@@ -72,7 +72,7 @@ export const planBitsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan): numbe
 export async function planOfOrigin(origin: SeedOrigin, workload: Workload, onOtherPlan?: () => void): Promise<Plan> {
   const { seed, descent, checkers, isFollowed } = origin
   const options = { ...defaultsOf(workload), ...origin.options }
-  const plan = await inRegionOf(workload, async () =>
+  const plan = await withZoneAndLocale(workload, async () =>
     descent ? variedPlan(seed, descent, options, workload) : planOfSeed(seed, options, workload),
   )
   if (origin.planBits && origin.planBits !== planBitsOf(plan)) onOtherPlan?.()

@@ -3,35 +3,35 @@
  * these changes, because each further one would cost it compiled code.
  */
 
-interface Loan {
+interface Changes {
   users: number
   readonly undos: (() => void)[]
 }
 
 /** All copies of this package in a thread share it: a config may import another one than the test. */
-const LOAN = Symbol.for('kafka-trial.loan')
+const CHANGES = Symbol.for('kafka-trial.changes')
 
-const currentLoan = (): Loan | undefined => Reflect.get(globalThis, LOAN) as Loan | undefined
+const currentChanges = (): Changes | undefined => Reflect.get(globalThis, CHANGES) as Changes | undefined
 
 /** True if other code than the harness may run in this thread. */
-export const isThreadBorrowed = (): boolean => currentLoan() !== undefined
+export const isThreadBorrowed = (): boolean => currentChanges() !== undefined
 
 /** Calls may overlap: the changes are undone when the last has ended. */
 export async function inBorrowedThread<T>(run: () => Promise<T>): Promise<T> {
-  const loan = currentLoan() ?? { users: 0, undos: [] }
-  Reflect.defineProperty(globalThis, LOAN, { value: loan, configurable: true })
-  loan.users++
+  const changes = currentChanges() ?? { users: 0, undos: [] }
+  Reflect.defineProperty(globalThis, CHANGES, { value: changes, configurable: true })
+  changes.users++
   try {
     return await run()
   } finally {
-    if (--loan.users === 0) {
-      Reflect.deleteProperty(globalThis, LOAN)
-      for (const undo of loan.undos.reverse()) undo()
+    if (--changes.users === 0) {
+      Reflect.deleteProperty(globalThis, CHANGES)
+      for (const undo of changes.undos.reverse()) undo()
     }
   }
 }
 
-export const onThreadReturn = (undo: () => void): void => void currentLoan()?.undos.push(undo)
+export const onThreadReturn = (undo: () => void): void => void currentChanges()?.undos.push(undo)
 
 /** Makes a change of one property, and undoes it when the thread is given back. A later change by the test stays. */
 export function changeUntilReturn(holder: object, name: PropertyKey, change: () => unknown): void {

@@ -57,13 +57,11 @@ export class SpentTime {
 
   /**
    * A late tick counts no longer wait than a punctual one, because the whole process may have been suspended.
-   * @param times the latest that are known
    * @returns the milliseconds so far
    */
-  tick(times: ThreadTimes | undefined): number {
+  tick(times: ThreadTimes): number {
     const { tickMs, last = times } = this
     this.last = times
-    if (times === undefined || last === undefined) return (this.blockedMs += tickMs)
     // The time of several threads may grow faster than one thread can compute.
     const busyMs = Math.min(times.busyMs - last.busyMs, times.isExact ? Infinity : tickMs)
     this.sumMs += Math.max(LEAST_SHARE * tickMs, busyMs + Math.min(tickMs, times.idleMs - last.idleMs))

@@ -1,4 +1,5 @@
 /** Limits for users' code that runs outside the simulation. They count the thread's own time (thread-time.ts). */
+import { performance } from 'node:perf_hooks'
 import { clearInterval, setInterval } from 'node:timers'
 import { createContext, Script } from 'node:vm'
 import { PULSE } from './pulse.ts'
@@ -9,12 +10,14 @@ const TIMED_OUT = 'ERR_SCRIPT_EXECUTION_TIMEOUT'
 const TICK_MS = 100
 /** Even on an idle machine, a thread gets a little less processor time than wall time. */
 const MARGIN = 1.25
+/** The machine may become this much busier during a call that cannot be repeated. */
+const MARGIN_OF_ONLY_CALL = 2
 /** A new context takes longer than most checks. */
 let context: { run?: (() => unknown) | undefined } | undefined
 
 export const isTimeout = (error: unknown): boolean => (error as NodeJS.ErrnoException | undefined)?.code === TIMED_OUT
 
-function runForWallTime<T>(wallMs: number, run: () => T): T {
+export function runForWallTime<T>(wallMs: number, run: () => T): T {
   context ??= createContext()
   context.run = run
   try {
@@ -26,7 +29,7 @@ function runForWallTime<T>(wallMs: number, run: () => T): T {
 
 /**
  * Ends synchronous code. Only a timeout in wall time can do that, so code that has not had its processor time by then
- * is called again with a longer one.
+ * is called again with a longer one. It must therefore have no state, like a generator.
  * @throws an error that `isTimeout` accepts
  */
 export function runWithin<T>(limitMs: number, run: () => T): T {
@@ -44,6 +47,20 @@ export function runWithin<T>(limitMs: number, run: () => T): T {
       PULSE.publish(undefined)
     }
   }
+}
+
+function activeTimes() {
+  const { busyMs, idleMs } = threadTimes()
+  return { busyMs, activeMs: performance.nodeTiming.duration - idleMs }
+}
+
+const AT_LOAD = activeTimes()
+
+/** The wall time in which this thread gets `limitMs` of its own, judged by the processor time that it has got so far. */
+export function wallTimeFor(limitMs: number): number {
+  const { busyMs, activeMs } = activeTimes()
+  const share = (busyMs - AT_LOAD.busyMs) / (activeMs - AT_LOAD.activeMs)
+  return limitMs / Math.max(LEAST_SHARE, Math.min(1, share) / MARGIN_OF_ONLY_CALL)
 }
 
 /** Calls `onSpent` when this thread has spent so much time. @returns the timer, which `clearInterval` ends */

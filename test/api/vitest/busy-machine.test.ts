@@ -21,7 +21,7 @@ delete process.threadCpuUsage`
  * `compute` takes so many milliseconds of the calling thread, which only Linux tells in every version of Node. During
  * `throttled`, the process is suspended for nine tenths of the time.
  */
-const COMPUTE = `import fs from 'node:fs'
+const COMPUTE = `import fs from 'node:fs'; import crypto from 'node:crypto'
 const used = () => parseInt(fs.readFileSync(fs.realpathSync('/proc/thread-self/schedstat'), 'latin1')) / 1e6
 const compute = ms => { for (const end = used() + ms; used() < end; ); }
 import { spawnSync } from 'node:child_process'
@@ -32,15 +32,16 @@ let isFirst = true
 const onLinux = it.runIf(process.platform === 'linux')
 
 interface Campaign {
-  readonly client: string
+  readonly client?: string
+  readonly check?: string
   readonly limits: object
   readonly jobs?: number
   readonly preload?: string
 }
 
 /** @returns the reason of each unknown trial, or else its verdict, and the number of threads */
-async function runWithLimits({ client, limits, jobs = 1, preload = '' }: Campaign) {
-  const cwd = suiteProject(`${COMPUTE}export default { workloads: [defineWorkload({ name: 'own', check: () => true,
+async function runWithLimits({ client = '', check = '', limits, jobs = 1, preload = '' }: Campaign) {
+  const cwd = suiteProject(`${COMPUTE}export default { workloads: [defineWorkload({ name: 'own', check() { ${check} },
     clients: { async work({ record }) { ${client}; record('note', null).ok() } } })] }`)
   renameSync(join(cwd, 'suite.mjs'), join(cwd, 'trial.config.mjs'))
   const { DEFAULT_GENERATE_OPTIONS } = await import('../../../src/plan/generate-options.ts')
@@ -71,6 +72,35 @@ onLinux('a slow start passes with a tenth of a processor', LONG, async () => {
   expect(results).toEqual(['valid'])
 })
 
+onLinux('a long native call passes with a tenth of a processor', LONG, async () => {
+  const client = `if (isFirst) { isFirst = false
+    const began = used()
+    crypto.pbkdf2Sync('a', 'b', 100_000, 32, 'sha256')
+    const rounds = Math.ceil((100_000 * 900) / Math.max(10, used() - began))
+    const stops = 'while [ ! -e done ] && kill -STOP $PPID; do sleep 0.27; kill -CONT $PPID; sleep 0.03; done'
+    spawnSync('sh', ['-c', stops + ' &'], { stdio: 'ignore' })
+    crypto.pbkdf2Sync('a', 'b', rounds, 32, 'sha256')
+    fs.writeFileSync('done', '') }`
+  const { results } = await runWithLimits({ client, limits: { hangSeconds: 4 } })
+  expect(results).toEqual(['valid'])
+})
+
+it.each([
+  ['loops', 'for (;;);'],
+  ['is blocked', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
+])('a check that %s has its own limit, and is called once', LONG, async (_, endless) => {
+  const check = `if (!isFirst) return; isFirst = false; ${endless}`
+  const { results } = await runWithLimits({ check, limits: { checkSeconds: 2 } })
+  expect(results).toEqual(["the check of workload 'own' has not returned after 2 s"])
+})
+
+it('the clients and the check of a workload have UTC, whatever the zone of the machine', LONG, async () => {
+  const client = "if (new Date(0).getHours() !== 0) throw new Error('local time')"
+  const preload = "process.env.TZ = 'Asia/Tokyo'"
+  const { results } = await runWithLimits({ client, check: client, limits: {}, preload })
+  expect(results).toEqual(['valid'])
+})
+
 it('a thread that is blocked for ever is still ended', LONG, async () => {
   const client = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'
   const { results } = await runWithLimits({ client, limits: { hangSeconds: 3 } })
@@ -96,12 +126,15 @@ it('without the time of a thread, an endless loop runs alone once, and is locate
   expect(threads).toBeGreaterThan(2)
 })
 
-onLinux('a check and a generator get their time with a tenth of a processor, and no more', LONG, async () => {
-  const limits = new URL('../../../src/base/runtime/time-limits.ts', import.meta.url).href
-  const cwd = suiteProject('')
-  writeFileSync(
-    join(cwd, 'suite.mjs'),
-    `${COMPUTE}import { createJiti } from '${import.meta.resolve('jiti')}'
+onLinux(
+  'an asynchronous check and a generator get their time with a tenth of a processor, and no more',
+  LONG,
+  async () => {
+    const limits = new URL('../../../src/base/runtime/time-limits.ts', import.meta.url).href
+    const cwd = suiteProject('')
+    writeFileSync(
+      join(cwd, 'suite.mjs'),
+      `${COMPUTE}import { createJiti } from '${import.meta.resolve('jiti')}'
     const { runWithin, settleWithin } = await createJiti(import.meta.url).import('${limits}')
     const slowly = async steps => { while (steps--) await new Promise(resolve => setImmediate(resolve, throttled(30))) }
     const outcome = work => Promise.resolve().then(work).then(() => 'ends', error => error.code)
@@ -111,10 +144,11 @@ onLinux('a check and a generator get their time with a tenth of a processor, and
       await outcome(() => runWithin(200, () => throttled(Infinity))),
       await outcome(() => settleWithin(300, new Promise(() => {}))),
     ].join())`,
-  )
-  const { stdout, stderr } = await runSuite(cwd)
-  expect(stdout, stderr).toBe('ends,ends,ERR_SCRIPT_EXECUTION_TIMEOUT,ERR_SCRIPT_EXECUTION_TIMEOUT\n')
-})
+    )
+    const { stdout, stderr } = await runSuite(cwd)
+    expect(stdout, stderr).toBe('ends,ends,ERR_SCRIPT_EXECUTION_TIMEOUT,ERR_SCRIPT_EXECUTION_TIMEOUT\n')
+  },
+)
 
 /** Every story is published on this channel, in the thread that makes it. */
 const inEachStory = (action: string): string => {

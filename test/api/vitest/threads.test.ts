@@ -128,7 +128,7 @@ it('the clients of a workload stay in the test', () => {
 
 it('suites that run at once divide the processors, and do not count one that was killed', () => {
   const folder = emptyFolder()
-  const killed = join(folder, `${'0'.repeat(36)}.suite`)
+  const killed = join(folder, `${'0'.repeat(36)}.campaign`)
   for (const file of [killed, join(folder, 'notes')]) {
     writeFileSync(file, '')
     utimesSync(file, 1, 1)

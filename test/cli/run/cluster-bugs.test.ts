@@ -3,6 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, it, vi } from 'vitest'
+import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
+import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial, trials } from '../run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 
@@ -111,4 +113,17 @@ it('tells a known bug of a client library from a known Kafka issue', async () =>
   ])
   for (const text of [stdout, ...names.map(name => read(`known.${name}`))])
     expect(text.match(/client library|Kafka issue/g)).toEqual(['client library', 'Kafka issue'])
+})
+
+it('does not hide a later error of the harness', LONG, async () => {
+  const generate: GenerateOptions = { ...DEFAULT_GENERATE_OPTIONS, defects: ['KAFKA-13790'], faultRate: 'high' }
+  const { right } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
+  const host = { onFailure: vi.fn().mockRejectedValue(new Error('later')), onVerdict: vi.fn(), onExecution() {} }
+  const run = await createTrialRunner({ generate, shrinkBudget: 0, verifyEvery: 0 }, [right], host)
+  let summary
+  for (let index = 0; index < 20 && host.onFailure.mock.calls.length === 0; index++)
+    summary = await run({ index, seed: `a${index}`, workload: 'right' })
+  expect(host.onFailure.mock.calls[0]).toMatchObject([{ verdict: 'valid', clusterBug: expect.anything() }])
+  expect(summary).toMatchObject({ verdict: 'unknown', crash: expect.stringContaining('later') })
+  expect(host.onVerdict).not.toHaveBeenCalled()
 })

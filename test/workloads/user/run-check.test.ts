@@ -1,7 +1,9 @@
 /** Tests what the results and errors of a user's check mean. */
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
+import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
+import { inBorrowedThread } from '../../../src/base/runtime/borrowed-thread.ts'
 import type { JudgedTrial, UserCheck } from '../../../workloads/user/scripts/finished-trial.ts'
 import { runCheck } from '../../../workloads/user/scripts/run-check.ts'
 
@@ -53,4 +55,14 @@ it.each([
   ['returns a list of booleans', () => [false]],
 ])('refuses a check that %s', async (_, check) => {
   await expect(run(check)).rejects.toMatchObject({ code: 'config' })
+})
+
+it('calls no check after one was ended, until the test has its thread back', async () => {
+  let calls = 0
+  const endless = () => (calls++, runInNewContext('for (;;);', {}, { timeout: 1 }))
+  await inBorrowedThread(async () => {
+    for (const check of [endless, endless, () => true])
+      await expect(run(check)).rejects.toThrow("the check of workload 'test' has not returned after 60 s")
+  })
+  expect([calls, await run(() => true)]).toEqual([1, []])
 })

@@ -1,9 +1,9 @@
-/** Gives the time zone of a service to the functions of its definition: checks, stubs and generators. */
+/** Gives a fixed time zone to the functions of a user's definition: clients, checks, stubs and generators. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { isThreadBorrowed } from '../../../src/base/runtime/borrowed-thread.ts'
-import { isService } from '../../../src/config/workload-kind.ts'
+import { hasUserCode, isService } from '../../../src/config/workload-kind.ts'
 import { withFixedLocale } from '../../../src/simulator/api/node/locale.ts'
-import { TimeZone, ZONE_SOURCES } from '../../../src/simulator/api/node/time-zone.ts'
+import { DEFAULT_TIME_ZONE, TimeZone, ZONE_SOURCES } from '../../../src/simulator/api/node/time-zone.ts'
 import type { Workload } from '../../contract.ts'
 import { replaceDate } from './replace-globals.ts'
 import { untilTrialsEnd, withPromiseHooks } from './virtual-globals.ts'
@@ -16,9 +16,11 @@ let users = 0
 
 ZONE_SOURCES.trial = () => ZONE_IN_TEST.getStore() ?? zoneOfThread
 
-/** Runs a part of a trial with the default locale, and with the time zone of a service. */
-export const inRegionOf = <T>(workload: Workload, run: () => Promise<T>): Promise<T> =>
-  isService(workload) ? inTimeZone(workload.timeZone, run) : withFixedLocale(run)
+/** Runs a part of a trial with the default locale, and with the time zone of a user's workload. */
+export const withZoneAndLocale = <T>(workload: Workload, run: () => Promise<T>): Promise<T> =>
+  hasUserCode(workload)
+    ? inTimeZone(isService(workload) ? workload.timeZone : DEFAULT_TIME_ZONE, run)
+    : withFixedLocale(run)
 
 export function inTimeZone<T>(name: string, run: () => Promise<T>): Promise<T> {
   const zone = TimeZone.of(name)

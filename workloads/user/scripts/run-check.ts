@@ -3,16 +3,18 @@ import { AssertionError } from 'node:assert'
 import { stripVTControlCharacters } from 'node:util'
 import { CHECK_FAILED } from '../../../checkers/check-failed.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
-import { isTimeout, runWithin, settleWithin } from '../../../src/base/runtime/time-limits.ts'
+import { onThreadReturn } from '../../../src/base/runtime/borrowed-thread.ts'
+import { isInspected } from '../../../src/base/runtime/debugging.ts'
+import { LEAST_SHARE } from '../../../src/base/runtime/thread-time.ts'
+import { isTimeout, runForWallTime, settleWithin, wallTimeFor } from '../../../src/base/runtime/time-limits.ts'
+import { areChecksWatched, asWatchedCheck, CHECK_SECONDS, slowCheck } from '../../../src/base/runtime/watched-check.ts'
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { JudgedTrial, UserCheck, UserFinding } from './finished-trial.ts'
 import { ExitCall, withoutExit } from './refuse-exit.ts'
 import { thrownAt } from './thrown-at.ts'
-import { isInspected } from '../../../src/base/runtime/debugging.ts'
 
-/** Longer than any check needs. */
-const CHECKED_WITHIN_MS = 60_000
+const CHECKED_WITHIN_MS = 1_000 * CHECK_SECONDS
 const MAX_FINDINGS = 100_000
 const MAX_DIFF_LINES = 60
 const HINT =
@@ -28,9 +30,35 @@ const RETURNED_FALSE: UserFinding = {
 export const runCheck = (name: string, check: UserCheck, trial: JudgedTrial): Promise<readonly UserFinding[]> =>
   findingsOfCall(`the check of workload '${name}'`, () => check(trial))
 
-/** On a busy machine, `run` may be ended and called again. */
-export const withinCheckTime = <T>(run: () => Promise<T>): Promise<T> =>
-  isInspected() ? run() : settleWithin(CHECKED_WITHIN_MS, runWithin(CHECKED_WITHIN_MS, run))
+class SlowCheckError extends TrialError {
+  constructor(subject: string) {
+    const { message, hint } = slowCheck(subject)
+    super('config', message, hint)
+  }
+}
+
+/** A check that was ended has skipped its `finally`, and may have left any state. So no further check is called. */
+let ofEndedCheck: SlowCheckError | undefined
+
+function callOnce<T>(run: () => T, subject: string): T {
+  if (ofEndedCheck !== undefined) throw ofEndedCheck
+  try {
+    if (!areChecksWatched()) return runForWallTime(wallTimeFor(CHECKED_WITHIN_MS), run)
+    // The watcher does not count waits for a real server, so an endless series of them needs an end, too.
+    return asWatchedCheck(subject, () => runForWallTime(CHECKED_WITHIN_MS / LEAST_SHARE, run))
+  } catch (error) {
+    if (!isTimeout(error)) throw error
+    onThreadReturn(() => (ofEndedCheck = undefined))
+    throw (ofEndedCheck = new SlowCheckError(subject))
+  }
+}
+
+export async function withinCheckTime<T>(run: () => Promise<T>, subject = 'a checker'): Promise<T> {
+  if (isInspected()) return run()
+  return settleWithin(CHECKED_WITHIN_MS, callOnce(run, subject)).catch((error: unknown) => {
+    throw isTimeout(error) ? new SlowCheckError(subject) : error
+  })
+}
 
 /**
  * @param subject names the user's function in errors
@@ -46,13 +74,12 @@ export async function findingsOfCall(
   const refuse = (what: string): never => {
     throw new TrialError('config', `${subject} ${what}`, HINT)
   }
-  let findings: UserFinding[] = []
+  const findings: UserFinding[] = []
   let returned: unknown
   try {
-    returned = await withoutExit(() => limit(() => collect(check(), (findings = []))))
+    returned = await withoutExit(() => limit(() => collect(check(), findings), subject))
   } catch (error) {
-    if (isWorded(error)) throw error
-    if (isTimeout(error)) refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
+    if (error instanceof SlowCheckError || isWorded(error)) throw error
     const place = thrownAt(error)
     const what = error instanceof ExitCall ? `called ${error.message}` : `threw ${String(error)}`
     if (!isFailedAssertion(error)) return refuse(`${what}${place === undefined ? '' : ` at ${place}`}`)

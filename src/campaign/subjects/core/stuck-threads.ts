@@ -13,6 +13,8 @@ import { inspector } from '../../../base/runtime/debugging.ts'
 import { PULSE } from '../../../base/runtime/pulse.ts'
 import { SpentTime, type ThreadTimes, threadTimes } from '../../../base/runtime/thread-time.ts'
 import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../../base/runtime/running-code.ts'
+import { WaitingTime } from '../../../base/runtime/waiting-time.ts'
+import { CHECK_SECONDS, runningCheck, slowCheck } from '../../../base/runtime/watched-check.ts'
 
 export interface StuckLimits {
   /** Processor time of one simulated process at one virtual instant. */
@@ -22,17 +24,21 @@ export interface StuckLimits {
    * computed for longer may be checked for as long. The whole trial has no limit.
    */
   readonly hangSeconds: number
+  /** Time of one synchronous check. */
+  readonly checkSeconds: number
 }
 
 export interface Stuck {
   readonly reason: string
   /** Only of a loop: the user's line, such as `client.ts:18`, or `a library`. */
   readonly loopsAt?: string
+  /** Only of a check. */
+  readonly mistake?: { readonly message: string; readonly hint: string }
   /** False if the time of other threads was counted, too. */
   readonly isExact: boolean
 }
 
-const LIMITS: StuckLimits = { loopSeconds: 15, hangSeconds: 90 }
+const LIMITS: StuckLimits = { loopSeconds: 15, hangSeconds: 90, checkSeconds: CHECK_SECONDS }
 const SAMPLE_EVERY_MS = 500
 /** A hook makes all later promises of the thread slower, so it waits for this many samples without progress. */
 const SAMPLES_BEFORE_HOOK = 6
@@ -41,6 +47,7 @@ const SAMPLER = 'kafka-trial.sample'
 interface Sample {
   /** Absent: no simulated process of the user has the thread. */
   readonly code?: RunningCode | undefined
+  readonly check?: string | undefined
   readonly times: ThreadTimes
   readonly pulses: number
   /** `busyMs` at the start of the thread's job. */
@@ -76,7 +83,7 @@ function loopingCode(): RunningCode | undefined {
 let pulses = 0
 let beganAtMs = 0
 
-const sample = (): Sample => ({ code: loopingCode(), times: threadTimes(), pulses, beganAtMs })
+const sample = (): Sample => ({ code: loopingCode(), check: runningCheck(), times: threadTimes(), pulses, beganAtMs })
 const countPulse = (): void => void pulses++
 
 export const noteStartOfJob = (): void => void (beganAtMs = threadTimes().busyMs)
@@ -138,24 +145,32 @@ function loopFinder(limitMs: number): (sample: Sample) => string | undefined {
 }
 
 /** @returns a function for each tick with the latest sample, which returns the seconds once the limit is reached */
-function hangFinder(limitMs: number): (sample: Sample | undefined) => number | undefined {
+function hangFinder({ hangSeconds, checkSeconds }: StuckLimits): (sample: Sample | undefined) => number | undefined {
   let first: Sample | undefined
+  let previous: Sample | undefined
   let spent = new SpentTime(SAMPLE_EVERY_MS)
+  // A thread in a native call gives no samples.
+  let unsampled = new WaitingTime()
   return latest => {
     if (latest?.pulses !== first?.pulses) {
       first = latest
       spent = new SpentTime(SAMPLE_EVERY_MS, latest?.times)
+      unsampled = new WaitingTime()
     }
-    const maxMs = Math.max(limitMs, first === undefined ? 0 : first.times.busyMs - first.beganAtMs)
-    return spent.tick(latest?.times) < maxMs ? undefined : Math.floor(maxMs / 1_000)
+    const ms = latest === undefined || latest === previous ? unsampled.add(SAMPLE_EVERY_MS) : spent.tick(latest.times)
+    previous = latest
+    const computedMs = first === undefined ? 0 : first.times.busyMs - first.beganAtMs
+    const maxMs = latest?.check === undefined ? Math.max(1_000 * hangSeconds, computedMs) : 1_000 * checkSeconds
+    return ms < maxMs ? undefined : Math.floor(maxMs / 1_000)
   }
 }
 
 /** Calls `onStuck` once, if the thread with this id reaches a limit. @returns a function that ends the watch */
 export function watchThread(id: number, onStuck: (stuck: Stuck) => void, given?: Partial<StuckLimits>): () => void {
-  const { loopSeconds, hangSeconds } = { ...LIMITS, ...given }
+  const limits = { ...LIMITS, ...given }
+  const { loopSeconds } = limits
   const findLoop = loopFinder(1_000 * loopSeconds)
-  const findHang = hangFinder(1_000 * hangSeconds)
+  const findHang = hangFinder(limits)
   let latest: Sample | undefined
   let due: NodeJS.Immediate | undefined
   // A session must not be closed while it delivers a message.
@@ -167,8 +182,11 @@ export function watchThread(id: number, onStuck: (stuck: Stuck) => void, given?:
   })
   const timer = setInterval(() => {
     const seconds = findHang(latest)
+    if (seconds === undefined) return
     const question = 'does a function of the definition never return?'
-    if (seconds !== undefined) report({ reason: `virtual time has not advanced for ${seconds} s: ${question}` })
+    const mistake = latest?.check === undefined ? undefined : slowCheck(latest.check, seconds)
+    if (mistake !== undefined) report({ reason: mistake.message, mistake })
+    else report({ reason: `virtual time has not advanced for ${seconds} s: ${question}` })
   }, SAMPLE_EVERY_MS)
   return () => {
     clearImmediate(due)

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import type { Finding } from '../../../../checkers/contract.ts'
 import { BUILT_IN_WORKLOADS } from '../../../../workloads/index.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { inRegionOf } from '../../../../workloads/user/globals/trial-zone.ts'
+import { withZoneAndLocale } from '../../../../workloads/user/globals/trial-zone.ts'
 import { sourceStack } from '../../../base/runtime/source-stack.ts'
 import { without } from '../../../base/without.ts'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -24,7 +24,7 @@ import type { TrialContext, TrialHost } from './trial-context.ts'
 import { summaryOfOutcome } from './trial-outcome.ts'
 import { TrialStages } from './trial-stages.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
-import { isService } from '../../../config/workload-kind.ts'
+import { hasUserCode, isService } from '../../../config/workload-kind.ts'
 
 /** For trials without a campaign around them. */
 const SHRINK_ALL: TrialHost = { onFailure: async () => true, onExecution: () => {} }
@@ -71,8 +71,8 @@ export async function createTrialRunner(
     const generate = { ...options.generate, workload: job.workload, ...(scenario && { scenario }) }
     const list = isService(workload) ? new RunList(workload.facts.conditions) : undefined
     const run = () => runJob({ job, workload, options: { ...options, generate }, checkOptions, host, list })
-    // The generators of a service run between the runs of its trial.
-    return isService(workload) ? inRegionOf(workload, run) : run()
+    // The generators of a user run between the runs of a trial.
+    return hasUserCode(workload) ? withZoneAndLocale(workload, run) : run()
   }
 }
 

@@ -146,7 +146,8 @@ export class TrialStages {
 
   /**
    * The report of a service needs further runs, for which the main thread would first have to load the service and
-   * start a database of its own. @returns undefined if the campaign has to write the report
+   * start a database of its own. All other reports come from `CampaignRecord.report`, which also prints their errors.
+   * @returns undefined if the campaign has to write the report
    */
   async report(shrunk: InvalidOutcome): Promise<ReportedFailure | undefined> {
     const { options, workload, host } = this.context

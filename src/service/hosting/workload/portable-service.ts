@@ -4,7 +4,7 @@
  */
 import type { Checker } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { inRegionOf } from '../../../../workloads/user/globals/trial-zone.ts'
+import { withZoneAndLocale } from '../../../../workloads/user/globals/trial-zone.ts'
 import {
   CALLS_OTHER_THREAD,
   REMOTE_CHECKERS,
@@ -72,7 +72,7 @@ export function shareService(workload: Workload): SharedService | string {
     portable: { file: defined.file, options, hasGenerator: generator !== undefined, checkers: ofCheckers },
     respond([name, ...given]) {
       const response = latest.then(() =>
-        inRegionOf(workload, async () => Reflect.apply(closures[name], undefined, given)),
+        withZoneAndLocale(workload, async () => Reflect.apply(closures[name], undefined, given)),
       )
       latest = response.catch(() => {})
       return response

@@ -4,6 +4,7 @@ import { getEnvironmentData, parentPort } from 'node:worker_threads'
 import { setVariables } from '../../../../base/runtime/set-variables.ts'
 import { reload } from '../../../../base/runtime/reload.ts'
 import { PULSE } from '../../../../base/runtime/pulse.ts'
+import { leaveChecksToWatcher } from '../../../../base/runtime/watched-check.ts'
 import type { Plan } from '../../../../plan/plan.ts'
 import type { WorkerOptions } from '../options.ts'
 import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
@@ -116,6 +117,7 @@ async function handle(message: ToWorker): Promise<void> {
 
 if (getEnvironmentData(WATCHED_THREADS) === true) reportFileUses()
 allowSamples()
+leaveChecksToWatcher()
 process.on('exit', tellExit)
 PULSE.subscribe(() => onProgress())
 parentPort?.on('message', (message: ToWorker) => void handle(message))

@@ -11,9 +11,9 @@ import { wholeProcessors } from '../../../../base/runtime/machine-limits.ts'
 const RENEW_EVERY_MS = 500
 /** An older file belongs to a process that was killed. */
 const EXPIRES_AFTER_MS = 10_000
-const SUITE_FILE = /^[\da-f-]{36}\.suite$/
+const CAMPAIGN_FILE = /^[\da-f-]{36}\.campaign$/
 
-const commonFolder = (): string => join(tmpdir(), `kafka-trial-suites-${process.getuid?.() ?? 'own'}`)
+const commonFolder = (): string => join(tmpdir(), `kafka-trial-campaigns-${process.getuid?.() ?? 'own'}`)
 
 export class ProcessorShare {
   /** The number of threads that this campaign may use now. */
@@ -21,7 +21,7 @@ export class ProcessorShare {
   campaigns = 1
   private readonly folder: string
   private readonly processors: number
-  private readonly name = `${randomUUID()}.suite`
+  private readonly name = `${randomUUID()}.campaign`
   private readonly timer = setInterval(() => this.renew(), RENEW_EVERY_MS).unref()
 
   constructor(folder = commonFolder(), processors = wholeProcessors()) {
@@ -32,10 +32,10 @@ export class ProcessorShare {
 
   renew(): void {
     try {
-      const suites = this.register()
-      this.campaigns = suites.length
-      const remainder = suites.indexOf(this.name) < this.processors % suites.length ? 1 : 0
-      this.threads = Math.max(1, Math.floor(this.processors / suites.length) + remainder)
+      const campaigns = this.register()
+      this.campaigns = campaigns.length
+      const remainder = campaigns.indexOf(this.name) < this.processors % campaigns.length ? 1 : 0
+      this.threads = Math.max(1, Math.floor(this.processors / campaigns.length) + remainder)
     } catch {
       // The share decides only the speed, so a folder that cannot be used must not fail a test.
     }
@@ -47,11 +47,11 @@ export class ProcessorShare {
       rmSync(join(this.folder, this.name))
       rmdirSync(this.folder)
     } catch {
-      // The file was never written, or other suites still use the folder.
+      // The file was never written, or other campaigns still use the folder.
     }
   }
 
-  /** @returns the names of all running suites, in the same order for each of them */
+  /** @returns the names of all running campaigns, in the same order for each of them */
   private register(): string[] {
     const { folder } = this
     mkdirSync(folder, { recursive: true, mode: 0o700 })
@@ -59,7 +59,7 @@ export class ProcessorShare {
     if (!stats.isDirectory() || stats.uid !== (process.getuid?.() ?? stats.uid)) return [this.name]
     writeFileSync(join(folder, this.name), String(process.pid))
     const running: string[] = []
-    for (const name of readdirSync(folder).filter(one => SUITE_FILE.test(one))) {
+    for (const name of readdirSync(folder).filter(one => CAMPAIGN_FILE.test(one))) {
       const touchedAt = lstatSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs ?? 0
       if (name === this.name || Date.now() - touchedAt < EXPIRES_AFTER_MS) running.push(name)
       else rmSync(join(folder, name), { force: true })

@@ -233,8 +233,10 @@ class WorkerLoop {
     else this.giveUp({ ...coded('trial-error', message), mistake: { message, hint } })
   }
 
-  private readonly onStuck = ({ reason, loopsAt, isExact }: Stuck): void => {
-    const loss = { ...coded('client-stuck', reason), ...(loopsAt !== undefined && { endsCampaign: true as const }) }
+  private readonly onStuck = ({ reason, loopsAt, mistake, isExact }: Stuck): void => {
+    const loss = mistake
+      ? { ...coded('trial-error', reason), mistake }
+      : { ...coded('client-stuck', reason), ...(loopsAt !== undefined && { endsCampaign: true as const }) }
     if (isExact || !this.haveOthersWorked) this.giveUp(loss)
     else this.repeatAlone(loss).catch(this.fail)
   }
