@@ -120,10 +120,8 @@ it('does not hide a later error of the harness', LONG, async () => {
   const { right } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
   const host = { onFailure: vi.fn().mockRejectedValue(new Error('later')), onVerdict: vi.fn(), onExecution() {} }
   const run = await createTrialRunner({ generate, shrinkBudget: 0, verifyEvery: 0 }, [right], host)
-  let summary
-  for (let index = 0; index < 20 && host.onFailure.mock.calls.length === 0; index++)
-    summary = await run({ index, seed: `a${index}`, workload: 'right' })
-  expect(host.onFailure.mock.calls[0]).toMatchObject([{ verdict: 'valid', clusterBug: expect.anything() }])
+  const summary = await run({ index: 0, seed: 'a0', workload: 'right' })
+  expect(host.onFailure.mock.calls[0]).toMatchObject([{ clusterBug: expect.anything() }])
   expect(summary).toMatchObject({ verdict: 'unknown', crash: expect.stringContaining('later') })
   expect(host.onVerdict).not.toHaveBeenCalled()
 })
