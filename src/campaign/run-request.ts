@@ -6,6 +6,7 @@ import { checkWritable } from '../base/files/write-file.ts'
 import { startedAs } from '../replay/shell-command.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { GeneratorError, OversizedInput } from '../../workloads/user/input/input-errors.ts'
+import { keepVisible, masked } from '../base/secrets/secrets.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
@@ -45,6 +46,8 @@ const hasPlans = (workload: Workload): boolean => supports(workload, 'random-tri
 
 /** Prints the warnings about a request, before time is spent on trials. @throws TrialError if it cannot run */
 export function checkRequest(request: CampaignRequest, output: CampaignOutput): void {
+  // A seed may come from a variable, such as the hash of a commit. No replay would work with its mask.
+  if (masked(request.baseSeed) !== request.baseSeed) keepVisible([request.baseSeed])
   const { workloads, baseSeed, generate, saveCorpus } = request
   for (const name of workloads.flatMap(({ checkers }) => checkers)) findChecker(name)
   // Generates one plan for each workload, so that rejected options are reported once, and not by every trial.

@@ -22,11 +22,15 @@ function listsPaths(value: string): boolean {
   return paths.every(path => isAbsolute(path) || path.startsWith('.')) && paths.some(isPathHere)
 }
 
+/** The harness prints their values, as the names of a run. */
+const OWN_VARIABLES = ['TRIAL_REPLAY', 'TRIAL_SEED']
+
 /** The variables that are not harmless. */
 const secretsAmong = (variables: Variables): readonly KnownSecret[] =>
   Object.entries(variables)
     .map(([name, value = '']): KnownSecret => ({ name, value, source: 'environment' }))
     .filter(({ name, value }) => value.length >= MIN_LENGTH && !isHarmless(name, value) && !listsPaths(value))
+    .filter(({ name }) => !OWN_VARIABLES.includes(name))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 
 function textsIn(data: unknown): readonly string[] {

@@ -3,7 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { secretsFromEnvironment, secretsOfOptions } from '../../../../src/base/secrets/environment.ts'
-import { declareHarmless, forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
+import { addSecret, declareHarmless, forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
+import { TestOutput } from '../../../../src/api/vitest/test-output.ts'
+import { testRequestOf } from '../../../../src/api/vitest/test-request.ts'
+import { checkRequest } from '../../../../src/campaign/run-request.ts'
 import { explainMasks } from '../../../../src/service/hosting/secrets/explain-masks.ts'
 import {
   projectSecrets,
@@ -56,6 +59,14 @@ it.each<[string, string, object, string?]>([
   ['a part of a path', 'runner', { cwd: join(folder, 'runner') }],
 ])('a value is no secret if it is %s', (_, value, definition, code) => {
   expect(isSecret(value, definition, code)).toBe(false)
+})
+
+it('a seed from a variable stays readable', async () => {
+  const seed = '0b8f6c1e52a74d39'
+  addSecret({ name: 'GITHUB_SHA', value: seed, source: 'environment' })
+  const output = new TestOutput()
+  checkRequest(await testRequestOf({ workload: 'produce-consume', seed, report: false }, output), output)
+  expect(masked(seed)).toBe(seed)
 })
 
 it('the options that a real process inherits may have secrets', () => {
