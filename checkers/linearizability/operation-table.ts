@@ -65,6 +65,8 @@ export class OperationTable {
   private readonly known: readonly string[]
   private readonly independent: boolean
   private readonly partition: ((call: Call) => Json) | undefined
+  /** Otherwise all rows have the key null, and the column `key` stays empty. */
+  private readonly isSplit: boolean
   private readonly refuses: ShippedModel['refuses']
   /**
    * By process: the row of its open operation plus one, or 0. Large process numbers are in the map. The array starts
@@ -81,6 +83,7 @@ export class OperationTable {
     this.ignored = model.functions.map(f => model.results?.[f]?.isIgnored === true)
     this.independent = independent
     this.partition = model.partition?.bind(model)
+    this.isSplit = independent || this.partition !== undefined
     this.refuses = model.refuses
     this.encoding = model.encoding?.() ?? new PlainEncoding()
     model.functions.forEach((f, code) => this.functions.set(f, code))
@@ -140,10 +143,11 @@ export class OperationTable {
   /** Operations that are still open stay open; reads among them are left out. */
   close(): void {
     if (this.returnedCount + this.dropped === this.count) return
-    for (let row = 0; row < this.count; row++) {
-      if (this.returns[row] !== NEVER || this.changes(row)) continue
+    const returns = this.returns.subarray(0, this.count)
+    for (let row = returns.indexOf(NEVER); row >= 0; row = returns.indexOf(NEVER, row + 1)) {
+      if (this.changes(row)) continue
       this.unknownReads.set(this.f[row]!, this.callOf(row))
-      this.returns[row] = DROPPED
+      returns[row] = DROPPED
       this.dropped++
     }
   }
@@ -158,7 +162,8 @@ export class OperationTable {
     const { returned, returnedCount } = this
     const rowEnds = new Int32Array(keys + 1)
     const returnedEnds = new Int32Array(keys + 1)
-    if (keys === 1 && this.dropped === 0) {
+    if (keys === 1) {
+      if (this.dropped > 0) this.closeGaps()
       rowEnds[1] = this.count
       returnedEnds[1] = returnedCount
       return { rows: rowEnds, returned: returnedEnds }
@@ -194,6 +199,28 @@ export class OperationTable {
     return starts
   }
 
+  /** With one key, the rows keep their order, so they can move up in place. */
+  private closeGaps(): void {
+    const { f, input, output, calls, returns, returned, count } = this
+    const process = this.process.data
+    const place = new Int32Array(count)
+    let kept = 0
+    for (let row = 0; row < count; row++) {
+      if (returns[row] === DROPPED) continue
+      f[kept] = f[row]!
+      input[kept] = input[row]!
+      output[kept] = output[row]!
+      calls[kept] = calls[row]!
+      returns[kept] = returns[row]!
+      process[kept] = process[row]!
+      place[row] = kept++
+    }
+    for (let i = 0; i < this.returnedCount; i++) returned[i] = place[returned[i]!]!
+    this.count = kept
+    this.dropped = 0
+    this.spare.push(place)
+  }
+
   private changes(row: number): boolean {
     return this.model.changes === undefined || this.model.changes(this.callOf(row))
   }
@@ -212,7 +239,7 @@ export class OperationTable {
         `the model ${this.model.name} has no operation '${operation.f}'`,
         `It has: ${this.known.join(', ')}.`,
       )
-    const key = this.keyOf(operation)
+    const key = this.isSplit ? this.keyOf(operation) : null
     const value = this.independent ? this.tuple(operation)[1] : operation.value
     const refusal = this.refuses?.({ f: operation.f, value })
     if (refusal !== undefined)
@@ -228,7 +255,7 @@ export class OperationTable {
     this.indices.add(at, index)
     if (index > this.largestIndex) this.largestIndex = index
     this.f[row] = f
-    this.key.set(row, this.keys.code(key))
+    if (this.isSplit) this.key.set(row, this.keys.code(key))
     this.input[row] = this.encoding.input(f, value)
     this.output[row] = UNKNOWN
     this.calls[row] = at
@@ -284,6 +311,11 @@ export class OperationTable {
   }
 
   private setOpen(process: number, row: number): void {
+    if (process >= 0 && process < this.openSmall.length) this.openSmall[process] = row
+    else this.setOpenBeyond(process, row)
+  }
+
+  private setOpenBeyond(process: number, row: number): void {
     const { openSmall } = this
     // The array grows only while the process numbers are dense, so that one large number does not need much memory.
     if (process >= openSmall.length && process < 4 * this.count + 256 && Number.isInteger(process)) {

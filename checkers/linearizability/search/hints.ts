@@ -79,6 +79,7 @@ export class Hints {
    */
   checkUnknownReads(): void {
     const { model, table, states } = this.transitions
+    if (table.unknownReads.size === 0) return
     for (const state of new Set([...states.values.slice(0, STATES_SAMPLED), ...states.values.slice(-STATES_SAMPLED)]))
       for (const call of table.unknownReads.values()) {
         const number = states.numberOf(state)

@@ -167,8 +167,12 @@ class Problem {
   /** A counting sort. `lists[p + 1]` is the start of list p at first, and has moved to its end when it is filled. */
   private listOpen(): void {
     const { count, from, lists, open } = this
-    for (let x = 0; x < count; x++) for (let p = from[x]!; p <= x; p++) lists[p + 2]!++
-    for (let p = 0; p < count; p++) lists[p + 2]! += lists[p + 1]!
+    for (let x = 0; x < count; x++) lists[from[x]! + 2]!++
+    for (let p = 0, called = 0; p < count; p++) {
+      called += lists[p + 2]!
+      // Of the operations that have been called, p have returned.
+      lists[p + 2] = lists[p + 1]! + called - p
+    }
     for (let x = 0; x < count; x++) for (let p = from[x]!; p <= x; p++) open[lists[p + 1]!++] = x
   }
 
