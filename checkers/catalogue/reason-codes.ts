@@ -260,7 +260,7 @@ export const REASON_CODES = {
   ],
   'search-limit': [
     'The search ran out of steps, time or memory, or cannot decide this model.',
-    'Raise `--time` or `--budget`, or check [a prefix of the history](../kafka/histories.md#bounds). For an ' +
+    'Raise `--time` or `--budget`, give your model hints, or check [a prefix](../kafka/histories.md#bounds). For an ' +
       'API, use more `keys` or fewer `records`, or let `outcome` say which errors are certain.',
   ],
 } satisfies Record<string, Explanation>

@@ -2,6 +2,7 @@
  * Explains an invalid history, after its verdict: looks for violations in the other keys, and builds a counterexample
  * for each. Every part has a budget of its own, and a part that runs out of it leaves only its own fields empty.
  */
+import { count } from '../../src/base/text/words.ts'
 import { conflictingReads } from './conflicting-reads.ts'
 import { makeRoom } from './decide-all.ts'
 import { checkedOrder, type KeyCheck } from './key-check.ts'
@@ -99,9 +100,13 @@ function ofSearch(partition: KeyHistory, whole: Decider, allow: Allow): Countere
     if (part.refutation !== undefined) ({ position, hint } = part.refutation)
   }
   const impossible = returned[position]!
-  const why = 'No order of the concurrent operations explains its result.'
-  if (longest.explained < position)
+  if (longest.explained < position) {
+    const why =
+      'The history up to this return is wrong, but an earlier result may be the cause: the search has explained only ' +
+      `${longest.explained} of the ${count(position, 'result')} before it.`
     return { ...common(partition, impossible, false, why, []), prefix: null, states: [], ...(hint && { hint }) }
+  }
+  const why = 'The model rejects this result in every order that respects real time and the earlier results.'
   allow(STEPS_FOR_READS)
   const against = conflictingReads(partition, transitions, impossible, omitted => {
     const part = decideBefore(partition, transitions, table.returns[impossible]! + 1, hint !== undefined, omitted)

@@ -125,6 +125,7 @@ function bodyOf({
   hint,
 }: Counterexample): FindingBody<'nonlinearizable'> {
   const where = key === null ? '' : ` on key ${JSON.stringify(key)}`
+  const unexplained = first ? 'the result of' : 'a part of the history that ends with'
   const steps: ExplanationStep[] = [
     ...against.map(one => stepOf(one)),
     ...before(prefix?.length ?? 0, where, statesIn(states)),
@@ -142,7 +143,7 @@ function bodyOf({
   return {
     title:
       possible === undefined
-        ? `No order of the operations explains the result of "${impossible.text}" (process ${impossible.process})${where}.`
+        ? `No order of the operations explains ${unexplained} "${impossible.text}" (process ${impossible.process})${where}.`
         : `${impossible.f} returned ${show(impossible.output ?? null)} (process ${impossible.process})${where}; ${possibleText(possible)}.`,
     evidence: {
       key,
@@ -178,8 +179,9 @@ function before(operations: number, where: string, state: string): ExplanationSt
 
 function statesIn(states: readonly string[]): string {
   if (states.length === 0) return ''
-  const others = states.length > STATES_SHOWN ? `, or one of ${states.length - STATES_SHOWN} other states` : ''
-  return `the state is ${states.slice(0, STATES_SHOWN).join(', or ')}${others}`
+  const shown = states.length > STATES_SHOWN + 1 ? states.slice(0, STATES_SHOWN) : states
+  const others = states.length > shown.length ? `, or one of ${states.length - shown.length} other states` : ''
+  return `the state is ${shown.join(', or ')}${others}`
 }
 
 function ordersOf(result: LinearizabilityResult): ExplainingOrder[] {

@@ -39,6 +39,9 @@ export interface CheckProgress {
 }
 
 const EVENTS_BETWEEN_REPORTS = 1 << 16
+/** Only its author knows whether a model takes pairs, so keys are not detected for it. */
+const PAIRS_NOTE =
+  'Every invocation has a pair, which the model got as one value. If its first element is a key, use --independent.'
 
 export class RecordedCheck {
   /** Empty unless `read` has kept the operations. */
@@ -136,6 +139,9 @@ export class RecordedCheck {
     }
     if (!this.isOfTrial && this.settings.guarantees.isolation === 'read_uncommitted')
       notes.push(...results.flatMap(isolationNotes))
+    const { usersModel } = this.settings
+    const mayHaveKeys = usersModel !== undefined && usersModel.partition === undefined && this.keys.holds
+    if (mayHaveKeys && !independent && results.some(({ verdict }) => verdict === 'invalid')) notes.push(PAIRS_NOTE)
     return withVerdict()
   }
 

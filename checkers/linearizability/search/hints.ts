@@ -186,10 +186,15 @@ export class Hints {
   }
 
   private refusal(hint: string, example: string): TrialError {
+    // `element` is checked without comparing states.
+    const orHash =
+      hint === 'element'
+        ? ''
+        : ' If the states differ only in the order of a Map or a Set, add a `hash` that ignores it.'
     return new TrialError(
       'usage',
       `\`${hint}\` of the model ${this.transitions.model.name} is wrong: ${example}.`,
-      `Correct \`${hint}\`, or remove it: it only makes the search faster. If the states differ only in the order of a Map or a Set, add a \`hash\` that ignores it.`,
+      `Correct \`${hint}\`, or remove it: it only makes the search faster.${orHash}`,
     )
   }
 }

@@ -11,10 +11,11 @@ const check = (what: CheckRequest): CheckOutcome =>
 
 async function checkWithModel(file: string): Promise<CheckOutcome> {
   // Loaded here, because most checks need no user's code.
-  const { asMistakeOfModel, loadModel } = await import('./load-model.ts')
+  const { asMistakeOfModel, loadModel, notesOnModel } = await import('./load-model.ts')
   const usersModel = await loadModel(file)
   try {
-    return check({ ...request, usersModel })
+    const outcome = check({ ...request, usersModel })
+    return { ...outcome, notes: [...(outcome.notes ?? []), ...notesOnModel(usersModel, outcome)] }
   } catch (error) {
     throw asMistakeOfModel(error, file)
   }

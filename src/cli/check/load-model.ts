@@ -1,14 +1,17 @@
 /** Loads the model of `trial check --model FILE`, and tells the mistakes of that model from ours. */
 import { statSync } from 'node:fs'
+import { types } from 'node:util'
 import * as z from 'zod/mini'
 import type { Model } from '../../../checkers/linearizability/model.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { isFields } from '../../base/kinds.ts'
 import { findMismatch } from '../../base/schema.ts'
+import { closest } from '../../base/text/closest.ts'
 import { shownValue } from '../../base/text/shown-value.ts'
 import { listed } from '../../base/text/words.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { importUsersFile } from '../../trial/input/load-config.ts'
+import type { CheckOutcome } from './check-request.ts'
 
 const HINT = 'write `export default { name, functions, init, step }`; docs/reference/api.md describes Model'
 const OPTIONAL_METHODS = [
@@ -25,11 +28,16 @@ const OPTIONAL_METHODS = [
   'describeState',
 ] as const satisfies readonly (keyof Model)[]
 
-const method = z.custom(value => typeof value === 'function', 'a function')
+const HINTS = ['changes', 'leaves', 'element'] as const
+
+const method = z.custom(
+  value => typeof value === 'function' && !types.isAsyncFunction(value),
+  'a function that is not async',
+)
 const modelSchema = z.object({
   name: z.string(),
   functions: z.array(z.string()),
-  init: z.custom(value => value !== undefined, 'the initial state'),
+  init: z.custom(value => value !== undefined && typeof value !== 'function', 'the initial state itself'),
   step: method,
   ...Object.fromEntries(OPTIONAL_METHODS.map(name => [name, z.optional(method)])),
 })
@@ -57,6 +65,22 @@ export async function loadModel(path: string): Promise<Model> {
   return chosen[1] as Model
 }
 
+/** Names that may be misspelt, which are no error because a model may have helpers, and what helps a search that gave up. */
+export function notesOnModel(model: Model, { results }: CheckOutcome): string[] {
+  const absent = OPTIONAL_METHODS.filter(name => model[name] === undefined)
+  const notes = Object.entries(model).flatMap(([name, value]) => {
+    const meant = typeof value === 'function' && !(name in modelSchema.shape) ? closest(name, absent) : undefined
+    return meant === undefined ? [] : `The checker does not call \`${name}\` of the model. Did you mean \`${meant}\`?`
+  })
+  if (!results.some(({ reasonCode }) => reasonCode === 'search-limit')) return notes
+  const hints = HINTS.filter(name => absent.includes(name)).map(name => `\`${name}\``)
+  const shorter =
+    hints.length === 0
+      ? ''
+      : ` It may be shorter if the model has ${listed(hints, 'or')}; see Model in docs/reference/api.md.`
+  return [...notes, `--budget and --time limit the search.${shorter}`]
+}
+
 /** An error that the code of the model has thrown, as a mistake of its author. Any other error is unchanged. */
 export function asMistakeOfModel(error: unknown, path: string): unknown {
   const place = error instanceof TrialError ? undefined : thrownAt(error)
@@ -64,6 +88,6 @@ export function asMistakeOfModel(error: unknown, path: string): unknown {
   return new TrialError(
     'usage',
     `the model in '${path}' threw: ${error instanceof Error ? `${error.message} (${place})` : shownValue(error)}`,
-    '`step` must return [false, state] for a wrong result, and gets undefined as the result of an unknown outcome',
+    'no function of a model may throw: each must take any call and result, and undefined for an unknown outcome',
   )
 }

@@ -121,7 +121,10 @@ export function defineCheck(command: Command): void {
       .addOption(
         new Option('--input-format <FORMAT>', 'format of the history; default: detected').choices(READ_FORMATS),
       )
-      .option('--independent', 'values are tuples [key, value], each key is checked separately; default: detected')
+      .option(
+        '--independent',
+        'values are tuples [key, value], checked by key; default: detected, except for your model',
+      )
       .option('--no-independent', 'treat [a, b] as one value')
       .option('--any-times', 'allow times that go back, and use the order of the lines')
       .option(

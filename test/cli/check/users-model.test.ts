@@ -43,13 +43,26 @@ describe('trial check with the module of a model', () => {
     expect([valid.code, valid.stdout]).toEqual([0, expect.stringContaining('valid: 3 operations, model stack.ts\n')])
     const invalid = await check(STACK, popping(['a', 1]))
     expect([invalid.code, invalid.stdout]).toEqual([1, expect.stringContaining('the state is [["a",1],["b",2]]')])
+    expect(invalid.stdout).toContain('If its first element is a key, use --independent.')
+    expect(invalid.stdout).not.toContain('concurrent')
+    expect(valid.stdout).not.toContain('note:')
   })
 
   it('checks keys separately on request', LONG, async () => {
     expect((await check(STACK, popping(['a', 1]), '--independent')).code).toBe(0)
   })
 
+  it('notes a misspelt hint, and what helps a search that gave up', LONG, async () => {
+    const misspelt = `${STACK}export default { ...stack, change: () => true }`
+    const { code, stdout } = await check(misspelt, popping(['b', 2]), '--budget', '1')
+    expect(code).toBe(2)
+    expect(stdout).toContain('does not call `change` of the model. Did you mean `changes`?')
+    expect(stdout).toContain('--budget and --time limit the search. It may be shorter if the model has `changes`, ')
+  })
+
   it.each([
+    [`${STACK}export default { ...stack, init: () => [] }`, 'as `init`, which must be the initial state'],
+    [`${STACK}export default { ...stack, step: async () => [true, []] }`, 'must be a function that is not async'],
     ['export const size = 1', "model file 'stack.ts' exports no object with a `step`"],
     [`${STACK}export const other = { ...stack }`, 'exports the models '],
     [`${STACK}export default { ...stack, init: undefined }`, 'as `init`, which must be the initial state'],
