@@ -246,7 +246,9 @@ export class CampaignRecord {
   printMistake(): void {
     const { mistake } = this.tally
     if (mistake === undefined) return
-    const hint = [mistake.hint, mistake.code === undefined && `the trial has the seed ${mistake.seed}`].filter(Boolean)
+    // A command must end its line, so that it can be copied.
+    const namesSeed = mistake.code === undefined && mistake.hint?.startsWith('run: ') !== true
+    const hint = [mistake.hint, namesSeed && `the trial has the seed ${mistake.seed}`].filter(Boolean)
     this.output.error(new TrialError('config', mistake.message, hint.join('; ') || undefined), this.isVerbose)
   }
 

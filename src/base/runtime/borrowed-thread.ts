@@ -37,6 +37,20 @@ export const onThreadReturn = (undo: () => void): void => void currentChanges()?
 export function changeUntilReturn(holder: object, name: PropertyKey, change: () => unknown): void {
   const before = Reflect.getOwnPropertyDescriptor(holder, name)
   change()
+  restoreOnReturn(holder, name, before)
+}
+
+/** Like `changeUntilReturn`, for the properties that a library changes while it works. */
+export async function withChangesUntilReturn<T>(holder: object, names: string[], run: () => Promise<T>): Promise<T> {
+  const before = names.map(name => Reflect.getOwnPropertyDescriptor(holder, name))
+  try {
+    return await run()
+  } finally {
+    names.forEach((name, at) => restoreOnReturn(holder, name, before[at]))
+  }
+}
+
+function restoreOnReturn(holder: object, name: PropertyKey, before: PropertyDescriptor | undefined): void {
   const own = Reflect.getOwnPropertyDescriptor(holder, name)
   onThreadReturn(() => {
     const found = Reflect.getOwnPropertyDescriptor(holder, name)

@@ -121,6 +121,7 @@ export function forgetSecrets(): void {
   ofProject.clear()
   revealed.clear()
   harmless.clear()
+  visible.clear()
   codeOfDefinitions.clear()
   forgetOperationNames()
   derived = {}

@@ -9,6 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { Workload } from '../../../workloads/contract.ts'
 import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import { withChangesUntilReturn } from '../../base/runtime/borrowed-thread.ts'
 import { isInspected } from '../../base/runtime/debugging.ts'
 import { IS_COMPILED, programFile } from '../../base/package-folder.ts'
 import { upToDate } from '../../base/runtime/reload.ts'
@@ -114,7 +115,9 @@ export async function evaluateConfig(text: string, path: string): Promise<TrialC
 async function importModule(url: string, fsCache: boolean): Promise<unknown> {
   // Loaded here, because most commands find no config file.
   const { createJiti } = await import('jiti')
-  return createJiti(url, { interopDefault: true, fsCache, alias: aliasFor(fileURLToPath(url)) }).import(url)
+  const jiti = createJiti(url, { interopDefault: true, fsCache, alias: aliasFor(fileURLToPath(url)) })
+  // Babel, with which jiti compiles, changes the stacks of all errors.
+  return withChangesUntilReturn(Error, ['prepareStackTrace', 'stackTraceLimit'], () => jiti.import(url))
 }
 
 /** Longer than any module needs to load. */

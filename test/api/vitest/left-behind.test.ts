@@ -10,6 +10,7 @@ afterAll(removeFolders)
 const SUITES = `import { Socket } from 'node:net'
 import { EventEmitter } from 'node:events'
 import timers from 'node:timers'
+;(await import('node:fs')).writeFileSync('empty.config.ts', 'export default {} as object // ' + process.cwd())
 process.env.TZ = 'Europe/Berlin'
 const hour = () => new Date(0).getHours() + ' ' + new Date(1970, 0, 1).getTime() / -3_600_000
 const classes = [Object, Function, Error, Date, Number, String, BigInt, Promise, Blob, Socket, EventEmitter]
@@ -36,6 +37,7 @@ const watch = setInterval(() => hours.add(hour()), 5)
 await Promise.all([tokyo, lima, { ...tokyo }].map(run))
 await run({ ...lima })
 await run(own)
+await runTrials({ ...SMALL, config: 'empty.config.ts', workload: 'produce-consume', seeds: 1, faults: 'none' })
 clearInterval(watch)
 const changed = state().flatMap((after, at) =>
   [...new Set([...after.keys(), ...before[at].keys()])].filter(key => !Object.is(after.get(key), before[at].get(key))))

@@ -1,7 +1,7 @@
 /** Tests which variables of the machine are secrets of a definition. */
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { secretsFromEnvironment, secretsOfOptions } from '../../../../src/base/secrets/environment.ts'
 import { addSecret, declareHarmless, forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
 import { TestOutput } from '../../../../src/api/vitest/test-output.ts'
@@ -17,6 +17,7 @@ import { codeOfDefinition } from '../../../../workloads/user/definition-code.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
+beforeEach(forgetSecrets)
 afterEach(forgetSecrets)
 afterAll(removeFolders)
 

@@ -1,5 +1,5 @@
 /** A failure stays readable with its masks, and says how to remove them. */
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it } from 'vitest'
 import {
   addSecret,
   declareHarmless,
@@ -15,6 +15,7 @@ import { noteFolderOf } from '../../../../src/service/hosting/secrets/secret-ref
 import { withMaskedNames } from '../../../../src/stored/migrations/point-names.ts'
 import { LONG } from '../../../long.ts'
 
+beforeEach(forgetSecrets)
 afterEach(forgetSecrets)
 
 const add = (file: string, name: string, ...values: readonly string[]): void =>

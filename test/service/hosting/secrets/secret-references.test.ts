@@ -1,7 +1,7 @@
 /** Tokens and plan files name the source of a secret in their input, and a replay reads the value from there. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, afterEach, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
 import { addSecret, declareHarmless, forgetSecrets, noteCode } from '../../../../src/base/secrets/secrets.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
@@ -19,6 +19,7 @@ import { loadData, storeData } from '../../../../workloads/user/input/stored-dat
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { dummiesIn } from './dummies.ts'
 
+beforeEach(forgetSecrets)
 afterEach(forgetSecrets)
 afterAll(removeFolders)
 
