@@ -46,7 +46,7 @@ export interface Reproduction {
   isReported?(anomaly: string): boolean
   /** True when this build made the token or the plan file. Absent for a plan file without digests to compare. */
   readonly sameBuild?: boolean
-  /** A token that refers to secrets has no digests of its run. */
+  /** As in `ResolvedToken`. */
   readonly lacksDigests?: boolean
   /** The platform and the version of Node that made the token or the plan file, if it names them. */
   readonly platform?: string | undefined
@@ -88,13 +88,14 @@ export async function findReproduction(input: string, workloads: readonly Worklo
   const bound = (stored: Plan) => {
     const workload = named(stored)
     const operations = withSecretValues(stored.workload, stored.operations)
-    const hasSecrets = operations !== stored.operations
-    return { hasSecrets, plan: bindFeeds(hasSecrets ? { ...stored, operations } : stored, workload), workload }
+    return {
+      plan: bindFeeds(operations === stored.operations ? stored : { ...stored, operations }, workload),
+      workload,
+    }
   }
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
     const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)
-    const { hasSecrets, ...found } = bound(resolved.plan)
-    return { ...resolved, name: resolved.token, ...found, sameBuild: isOfThisBuild, lacksDigests: hasSecrets }
+    return { ...resolved, name: resolved.token, ...bound(resolved.plan), sameBuild: isOfThisBuild }
   }
   if ((isExperimentToken(input) || isLibraryToken(input)) && !existsSync(input))
     throw new TrialError(

@@ -7,7 +7,7 @@ import fc, { type Arbitrary } from 'fast-check'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { Task } from '../../src/base/task.ts'
 import { secretsFromEnvironment } from '../../src/base/secrets/environment.ts'
-import { addSecret, declareHarmless, noteCode } from '../../src/base/secrets/secrets.ts'
+import { addSecret, declareHarmless, noteCode, noteSecretsOf } from '../../src/base/secrets/secrets.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
@@ -204,7 +204,9 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
   declareHarmless(definition.harmless ?? [], surroundings.folder)
   const code = codeOfDefinition(file)
   noteCode(code)
-  for (const secret of secretsFromEnvironment(definition, code)) addSecret(secret)
+  const secrets = secretsFromEnvironment(definition, code)
+  for (const secret of secrets) addSecret(secret)
+  noteSecretsOf(name, secrets)
   const given = givenOf(definition, surroundings.folder)
   // Workers on other machines compare definitions, and so also what the files of the cluster say.
   const withCluster = { ...definition, described: given.cluster }

@@ -39,6 +39,8 @@ const revealed = new Map<string, Revealed>()
 /** Names and sources that the user has declared harmless. */
 const harmless = new Set<string>()
 const visible = new Set<string>()
+/** The names of the workloads whose definitions have secrets. */
+const withSecrets = new Set<string>()
 const codeOfDefinitions = new Set<string>()
 /** What is derived from the state above, on demand. */
 let derived: { labels?: Labels; all?: Masker; credentials?: Masker } = {}
@@ -95,6 +97,13 @@ export function originOf(secret: KnownSecret): KnownSecret {
 export const isDeclaredHarmless = (secret: KnownSecret): boolean =>
   harmless.size > 0 && [secret, originOf(secret)].some(({ name, source }) => harmless.has(name) || harmless.has(source))
 
+export function noteSecretsOf(workload: string, secrets: readonly KnownSecret[]): void {
+  if (secrets.every(isDeclaredHarmless)) withSecrets.delete(workload)
+  else withSecrets.add(workload)
+}
+
+export const knowsSecrets = (workload: string): boolean => withSecrets.has(workload)
+
 export function noteCode(code: readonly string[]): void {
   for (const module of code) codeOfDefinitions.add(module)
 }
@@ -121,6 +130,7 @@ export function forgetSecrets(): void {
   ofProject.clear()
   revealed.clear()
   harmless.clear()
+  withSecrets.clear()
   visible.clear()
   codeOfDefinitions.clear()
   forgetOperationNames()

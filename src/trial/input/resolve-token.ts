@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
+import { knowsSecrets } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { encodeTokenWithinLimits, VIOLATION_BIT, witnessBitsOf } from '../../stored/tokens/token.ts'
@@ -22,8 +23,8 @@ const historyBitsOf = ({ history }: Pick<Digests, 'history'>): number => Number.
 type PinnedPlan = Plan & { readonly unfired?: readonly number[] }
 
 /**
- * With the digests of the run, anybody could test a guess of the secret in its input. The start of a token names its run
- * folder, so those bits still differ from plan to plan.
+ * With the digests of the run, anybody could test a guess of a secret that it has sent, in a record or in a login. The
+ * start of a token names its run folder, so those bits still differ from plan to plan.
  */
 function digestsOfPlan({ operations, faults, rootKey }: Plan): Pick<Digests, 'events' | 'history'> {
   const ids = [operations, faults].map(elements => elements.map(({ id }) => id))
@@ -47,7 +48,7 @@ export function tokenOf(
   const operations = withReferences(plan.workload, plan.operations)
   if (holdsCredential(operations)) return undefined
   const pinned: PinnedPlan = { ...plan, operations, ...(unfired.length > 0 && { unfired }) }
-  const stored = operations === plan.operations ? digests : digestsOfPlan(pinned)
+  const stored = operations !== plan.operations || knowsSecrets(plan.workload) ? digestsOfPlan(pinned) : digests
   const content = {
     plan: pinned,
     witnessBits:
@@ -66,6 +67,8 @@ export interface ResolvedToken {
   /** The token without white space and other traces of copying. */
   readonly token: string
   readonly isOfThisBuild: boolean
+  /** The run may have sent secrets, so the token has none of its digests. */
+  readonly lacksDigests: boolean
   /** Where the token was made; undefined if it does not say so. */
   readonly platform: string | undefined
   /** The release that made the token, if any did. */
@@ -101,6 +104,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
       'tokens have the limits of .trial.json files',
     )
   const { witnessBits, eventBits, historyBits } = content
+  const ofPlan = digestsOfPlan(plan)
   const anomalyBits = witnessBits & ~VIOLATION_BIT
   const isNamed = (anomaly: string): boolean => witnessBitsOf(anomaly) === anomalyBits
   return {
@@ -108,6 +112,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
     ...(Array.isArray(unfired) && { unfired }),
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
+    lacksDigests: eventBitsOf(ofPlan) === eventBits && historyBitsOf(ofPlan) === historyBits,
     platform: platformOf(content.platformBits ?? 0),
     release: content.buildBits === undefined ? content.release : releaseOfBuildBits(content.buildBits),
     ...(witnessBits === 0

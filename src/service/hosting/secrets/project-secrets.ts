@@ -15,6 +15,7 @@ import {
   keepVisible,
   type KnownSecret,
   noteCode,
+  noteSecretsOf,
   type SecretSource,
 } from '../../../base/secrets/secrets.ts'
 import { SCRAM_PASSWORD } from '../../../kafka/wire/sasl/authentication.ts'
@@ -120,6 +121,7 @@ function findSecrets(definition: ServiceDefinition, folder: string): ProjectSecr
   const { secrets: ofEnvironment, code } = environmentOf(definition)
   declareHarmless(definition.harmless ?? [], folder)
   for (const secret of [...ofSettings, ...ofResponses, ...ofEnvironment]) addSecret(secret)
+  noteSecretsOf(definition.name, [...ofSettings, ...ofSamples, ...ofResponses, ...ofEnvironment])
   const visible = [definition, ...definition.feeds, ...(definition.writes ?? [])].map(({ name }) => name)
   if (ofSettings.length + ofEnvironment.length > 0) keepVisible(visible)
   const passwords = settings.flatMap(({ name, value }) => credentialsIn(name, value))

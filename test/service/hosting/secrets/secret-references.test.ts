@@ -2,7 +2,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
-import { addSecret, declareHarmless, forgetSecrets, noteCode } from '../../../../src/base/secrets/secrets.ts'
+import {
+  addSecret,
+  declareHarmless,
+  forgetSecrets,
+  noteCode,
+  noteSecretsOf,
+} from '../../../../src/base/secrets/secrets.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { noteFileRead } from '../../../../src/service/hosting/secrets/file-settings.ts'
@@ -13,7 +19,7 @@ import {
   withSecretValues,
 } from '../../../../src/service/hosting/secrets/secret-references.ts'
 import { decodeToken } from '../../../../src/stored/tokens/decode-token.ts'
-import { tokenOf } from '../../../../src/trial/input/resolve-token.ts'
+import { resolveToken, tokenOf } from '../../../../src/trial/input/resolve-token.ts'
 import { WORKLOADS } from '../../../../workloads/index.ts'
 import { loadData, storeData } from '../../../../workloads/user/input/stored-data.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
@@ -139,6 +145,20 @@ it('a token does not depend on the value, nor on the digests that follow from it
   const token = tokenWith('DUMMY1', 'DUMMY1', '1')!
   expect(token).toBe(tokenWith('DUMMY2', 'DUMMY2', '2'))
   expect(dummiesIn(JSON.stringify(decodeToken(token)))).toEqual([])
+})
+
+it('the token of a definition with secrets has no digests, even if its input has no secret', async () => {
+  const tokens = () =>
+    ['1', '2'].map(digit =>
+      tokenOf(PLAN, { events: digit.repeat(16), history: digit.repeat(16), eventCount: 1 }, undefined)!,
+    )
+  const summary = async ([first, second]: string[]) => [
+    first === second,
+    (await resolveToken(first!, WORKLOADS)).lacksDigests,
+  ]
+  expect(await summary(tokens())).toEqual([false, false])
+  noteSecretsOf(PLAN.workload, [{ name: 'KAFKA_PASSWORD', value: 'DUMMY1', source: 'environment' }])
+  expect(await summary(tokens())).toEqual([true, true])
 })
 
 it('there is no token if no reference can restore the text', () => {
