@@ -77,8 +77,7 @@ it('without `register`, the first trial runs twice with virtual globals, which a
   const code = `${WATCHES_GLOBALS}${RUNS_TRIALS}
     const read = () => [Date.now(), Math.random(), crypto.randomUUID()]
     console.log(JSON.stringify([await run(read), await run(read), changed()]))`
-  // Unhandled rejections of clients are intercepted in `process.emit`, which passes on all others.
-  expect(outputOf(code)).toEqual([3, 3, ['process.emit']])
+  expect(outputOf(code)).toEqual([3, 3, []])
 })
 
 it('a kept `Math.random` fails the campaign, unless `register` was loaded first', LONG, () => {
