@@ -20,15 +20,17 @@ const TEXTS = `(date => JSON.stringify([
 
 const TZ = 'Europe/Berlin'
 
-/** An expression that says whether the texts are those of a plain Node with this locale. */
-function agreesWith(LC_ALL: string): string {
-  const expected = execFileSync(process.execPath, ['-p', TEXTS], { env: { LC_ALL, TZ }, encoding: 'utf8' }).trim()
+/** An expression that says whether the texts are those of a plain Node with this locale and time zone. */
+function agreesWith(LC_ALL: string, zone = TZ): string {
+  const env = { LC_ALL, TZ: zone }
+  const expected = execFileSync(process.execPath, ['-p', TEXTS], { env, encoding: 'utf8' }).trim()
   return `(${TEXTS} === ${JSON.stringify(expected)} ? 'agrees' : ${TEXTS})`
 }
 
 it('gives programs, clients and checks their own locale on a Turkish machine', LONG, async () => {
   const cwd = emptyFolder()
   const english = agreesWith('en_US.UTF-8')
+  const englishInUtc = agreesWith('en_US.UTF-8', 'UTC')
   writeFileSync(join(cwd, 'english.cjs'), `console.log('english', ${english}); process.exit()`)
   writeFileSync(join(cwd, 'german.cjs'), `console.log('german', ${agreesWith('de_DE.UTF-8')}); process.exit()`)
   writeFileSync(
@@ -39,8 +41,8 @@ it('gives programs, clients and checks their own locale on a Turkish machine', L
     let ofClient
     const own = defineWorkload({
       name: 'own', producers: 0, topics: [{ name: 't', partitions: 1 }], checkers: [],
-      clients: { async format({ record }) { record('format', null).ok(ofClient = ${english}) } },
-      *check() { yield { anomaly: 'texts', title: 'client ' + ofClient + ', check ' + ${english} } } })
+      clients: { async format({ record }) { record('format', null).ok(ofClient = ${englishInUtc}) } },
+      *check() { yield { anomaly: 'texts', title: 'client ' + ofClient + ', check ' + ${englishInUtc} } } })
     export default { workloads: [service('english'), service('german', { locale: 'de-DE' }), own] }`,
   )
   vi.stubEnv('LC_ALL', 'tr_TR.UTF-8').stubEnv('TZ', TZ)
