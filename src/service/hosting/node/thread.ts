@@ -59,10 +59,17 @@ const processes = new Set<Process>()
 /** From the first process of a trial to its end. A test may change the prototypes between two trials. */
 let pristine: Pristine | undefined
 let isThreadPrepared = false
+let stackFormatter: unknown
+
+/** Other code may have replaced or wrapped the formatter since the last trial, as Babel does when it compiles a config. */
+function takeOverStacks(): void {
+  if (stackFormatter !== undefined && Error.prepareStackTrace === stackFormatter) return
+  changeUntilReturn(Error, 'prepareStackTrace', () => prepareStacks(runningProcess, noteThrown))
+  stackFormatter = Error.prepareStackTrace
+}
 
 function prepareThread(): void {
   isThreadPrepared = true
-  changeUntilReturn(Error, 'prepareStackTrace', () => prepareStacks(runningProcess, noteThrown))
   followProcessLocales(() => running?.locale)
   ZONE_SOURCES.process = () => running?.timeZone
   catchWarnings()
@@ -87,7 +94,10 @@ export function enlist(process: Process): void {
     processes.delete(known)
   }
   // Prototypes are restored only when no process is alive, because a live process may rely on its changes.
-  if (processes.size === 0) pristine?.restore()
+  if (processes.size === 0) {
+    pristine?.restore()
+    takeOverStacks()
+  }
   pristine ??= new Pristine()
   if (processes.size === 0) giveStackSettings(runningProcess)
   processes.add(process)

@@ -4,13 +4,14 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { defineService } from '../../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { ModuleResolver } from '../../../../src/service/hosting/node/modules/module-resolver.ts'
 import { Mounts } from '../../../../src/service/hosting/node/mounts.ts'
+import { forgetProcesses } from '../../../../src/service/hosting/node/thread.ts'
 import { ColumnarTrace } from '../../../../src/simulator/trace/columnar-trace.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import type { RunOptions } from '../../../../src/trial/running-trial.ts'
@@ -42,6 +43,18 @@ it('shows the same machine in two folders, traced or not, and on every version o
   expect(seen).toEqual(SEEN)
   expect(await seenIn(clone('two words', 'deep'))).toEqual(seen)
   expect(await seenIn(clone(), { simulation: { trace: new ColumnarTrace() } })).toEqual(seen)
+})
+
+it('shows the same stacks after a compiler has wrapped their formatter, as Babel does between two trials', async () => {
+  await output('', { project: clone() })
+  forgetProcesses()
+  const { prepareStackTrace } = Error
+  onTestFinished(() => {
+    forgetProcesses()
+    Error.prepareStackTrace = prepareStackTrace
+  })
+  Error.prepareStackTrace = (error, calls) => prepareStackTrace(error, calls)
+  expect(await seenIn(clone())).toEqual(SEEN)
 })
 
 /** The checks of a commit run the short tests on Node 20, and the long tests on Node 24. */
