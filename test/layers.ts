@@ -88,6 +88,11 @@ export const RULES: readonly Rule[] = [
     ],
   },
   {
+    name: 'the record of a run holds no result of the verdict',
+    folders: ['service/record'],
+    mustNotImport: ['service/verdict'],
+  },
+  {
     name: 'the code that asks for reference runs gets their records, and not their state',
     folders: ['service/references', 'workloads/user/suite-references.ts'],
     mustNotImport: ['workloads/user/user-state.ts', 'service/hosting/service-state.ts', 'service/databases'],

@@ -69,7 +69,7 @@ interface OwnVerdict<T extends RunTypes> extends CommonMembers<T['state']> {
   record(ended: RunRecord, runState: T['state']): T['record']
   /**
    * The verdict. It reads only its arguments and the definition, and changes nothing.
-   * @param references the result of `compare`. It is empty for a workload that is no service, and needed no comparison.
+   * @param references the result of `compare` or `storedReferences`. It is empty if a script needed no comparison.
    */
   check(trial: T['record'], references: T['references']): CheckResult
 }
@@ -212,8 +212,11 @@ export interface ModuleWorkload<T extends RunTypes = RunTypes> extends Simulated
 /** Its instances are real processes, so it runs experiments instead of plans. */
 export interface CommandWorkload<T extends RunTypes = RunTypes> extends ServiceMembers<T>, RealProcesses<T['state']> {
   readonly kind: 'command'
-  /** Its reference runs are made while its processes are recorded, so the record has what they have shown. */
-  compare(trial: T['record']): Promise<T['references']>
+  /**
+   * What its reference runs have shown. The runner compares their records with that of the trial, and appends the result
+   * to the recording, because a replay starts no process.
+   */
+  storedReferences(runState: T['state']): T['references']
   /** Read it with `commandOf`, because its type belongs to a higher layer. */
   readonly command: object
   /** Absent if the definition has no input variants, or no default check. */

@@ -5,22 +5,22 @@
  * 1. A write with the id of an input belongs to that input, unless an input in progress refers to it. If payment 18
  *    names order 17, a write with the id 17 belongs to the payment while that is being handled.
  * 2. A write without an id belongs to no input if a timer has made it.
- * 3. Any other write belongs to the inputs that were in progress.
+ * 3. Any other write belongs to the inputs that were in progress, or to the one of them that the writer had reached.
  *
- * The same holds for a read or a call. Other evidence needs other functions: `rowWritersOf` attributes final rows by the
- * snapshots of a serial run, `writesByContent` the writes of a suite by their words, and `withSerialDeliveries` narrows
- * the result for a report by its reference runs.
+ * The same holds for a read or a call.
  */
 
 export interface WriteEvidence<Input> {
   /** The same whenever the code makes this write, for whichever input. */
   readonly signature: string
-  /** The inputs whose ids it contains. Undefined: it has no id. */
+  /** The inputs whose ids it contains. A word that only one input has may serve as its id. Undefined: it has no id. */
   readonly named: readonly Input[] | undefined
   /** The inputs in progress that contain one of its ids, each with those of `named` that it refers to. */
   readonly references?: ReadonlyMap<Input, readonly Input[]>
   /** The inputs on which the writer was working. They matter only for a write without an id. */
   readonly inProgress: readonly Input[]
+  /** The input that the writer had reached, if it handles those in progress one at a time and its order shows that. */
+  readonly reached?: Input | undefined
 }
 
 export interface TimerEvidence<Input> {
@@ -41,7 +41,7 @@ export function originOf<Input>(
   write: WriteEvidence<Input>,
   timers: TimerEvidence<NoInfer<Input>>,
 ): WriteOrigin<Input> {
-  const { signature, named, references, inProgress } = write
+  const { signature, named, references, inProgress, reached } = write
   if (named !== undefined) {
     if (references === undefined) return { by: 'id', inputs: named }
     const isReferredTo = (input: Input): boolean =>
@@ -50,7 +50,8 @@ export function originOf<Input>(
     return { by: 'id', inputs: direct.length > 0 ? direct : [...references.keys()] }
   }
   const isSuspected = timers.suspected.has(signature)
-  const inputs = isSuspected ? inProgress.filter(input => !timers.isProven(signature, input)) : inProgress
+  const possible = isSuspected ? inProgress.filter(input => !timers.isProven(signature, input)) : inProgress
+  const inputs = reached !== undefined && possible.includes(reached) ? [reached] : possible
   return { by: inputs.length === 0 ? 'nothing' : isSuspected ? 'time-or-timer' : 'time', inputs }
 }
 

@@ -13,6 +13,8 @@ it.each<[string, Partial<WriteEvidence<number>>, string, number[]]>([
   ['it does not take the write of a third', { named: [16, 17], references: new Map([[18, [17]]]) }, 'id', [16]],
   ['the id of an input that the writer never got names none', { named: [] }, 'id', []],
   ['without an id, the time counts', {}, 'time', [18]],
+  ['the order tells the inputs in progress apart', { inProgress: [18, 19], reached: 19 }, 'time', [19]],
+  ['the order names no input that is not in progress', { inProgress: [18, 19], reached: 17 }, 'time', [18, 19]],
   ['a timer writes for no input', { signature: 'beat' }, 'nothing', []],
   ['a suspected timer leaves the input possible', { signature: 'beat', inProgress: [19] }, 'time-or-timer', [19]],
   ['an idle service writes for no input', { inProgress: [] }, 'nothing', []],

@@ -175,7 +175,7 @@ describe('the verdict from frozen records equals that of the trial', () => {
       return run
     })
     const service = commandOf(workload)
-    await runProcesses(workload, {
+    const { plan } = await runProcesses(workload, {
       seed: 'a',
       feeds: service.definition.feeds,
       network: await chooseNetwork(service, {}, () => {}),
@@ -189,7 +189,6 @@ describe('the verdict from frozen records equals that of the trial', () => {
     const { definition } = service
     const { source } = stored[0]!
     const fresh = define()
-    // The record of the trial has the finished comparison, too. It is made again from those of the reference runs.
     const comparison = await new ProcessReferences(fresh, async () => {
       const { record, endedMinutes } = stored.shift()!
       return { observation: observeRun(definition, record), endedMinutes }
@@ -198,5 +197,13 @@ describe('the verdict from frozen records equals that of the trial', () => {
     expect(outcomeOf(result)).toBe(outcome)
     expect(stored).toEqual([])
     expect(fresh.check(trial, shown)).toEqual(result)
+    // The record has no result of the comparison, so only the reference runs can have given it.
+    expect(JSON.stringify(trial)).not.toContain(JSON.stringify(comparison!.baseline))
+    expect(fresh.check(trial, WITHOUT_REFERENCES)).not.toEqual(result)
+
+    // A recording stores no reference run, but it ends in a record that gives the same verdict with those above.
+    await runTrial(plan, workload)
+    expect(checked[1]!.result).toEqual(result)
+    expect(define().check(checked[1]!.trial, shown)).toEqual(result)
   })
 })

@@ -7,7 +7,7 @@ import { groupBy } from '../../../src/base/group-by.ts'
 import { originOf, type WriteEvidence, type WriteOrigin } from '../../../src/history/write-origin.ts'
 import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
 import { deliveriesIn, type InputDelivery, type ServiceInput } from './deliveries.ts'
-import { withSerialDeliveries } from './serial-deliveries.ts'
+import { reachedDeliveries } from './serial-deliveries.ts'
 import { timersOf } from './timers.ts'
 import { effectOf, type Query, verbOf } from './service-queries.ts'
 import type { ServiceRun } from './service-run.ts'
@@ -100,12 +100,13 @@ export function attemptLog(run: ObservedRun, { isSerial = false } = {}): Service
     idle.map(({ attempt }) => attempt),
     deliveries,
   )
-  const attempts = withSerialDeliveries(
-    observed.map(({ attempt, evidence }) => {
-      const { by, inputs } = originOf(evidence, timers)
+  const attributed = (reached: readonly (InputDelivery | undefined)[]): ServiceAttempt[] =>
+    observed.map(({ attempt, evidence }, at) => {
+      const { by, inputs } = originOf({ ...evidence, reached: reached[at] }, timers)
       return { ...attempt, deliveries: inputs, attributedBy: by }
-    }),
-  )
+    })
+  // The attempts with ids show the order of the deliveries, which is further evidence for the others.
+  const attempts = attributed(reachedDeliveries(attributed([])))
   return cache.set(timeline, { deliveries, attempts }).get(timeline)!
 }
 

@@ -26,8 +26,8 @@ const keyOf = ({ input, topicAndProgram }: InputDelivery): string => `${input.id
 
 const hasId = ({ attributedBy }: ServiceAttempt): boolean => attributedBy === 'id'
 
-/** Returns the attempts, each with a single delivery where the order reveals it. */
-export function withSerialDeliveries(attempts: readonly ServiceAttempt[]): ServiceAttempt[] {
+/** Returns for each attempt the delivery that its process had reached, where the order reveals it. See `originOf`. */
+export function reachedDeliveries(attempts: readonly ServiceAttempt[]): readonly (InputDelivery | undefined)[] {
   // A timer would disturb the order.
   const forRecords = attempts.filter(one => one.deliveries.length > 0 && one.attributedBy !== 'time-or-timer')
   const gaps = [...groupBy(forRecords, processOf).values()].flatMap(gapsIn)
@@ -59,10 +59,7 @@ export function withSerialDeliveries(attempts: readonly ServiceAttempt[]): Servi
   const ownersByCount = countedOwners(
     gaps.map(gap => ({ ...gap, attempts: gap.attempts.filter(({ signature }) => perRecordSignatures.has(signature)) })),
   )
-  return attempts.map(attempt => {
-    const owner = owners.get(attempt) ?? ownersByCount.get(attempt)
-    return owner !== undefined && attempt.deliveries.includes(owner) ? { ...attempt, deliveries: [owner] } : attempt
-  })
+  return attempts.map(attempt => owners.get(attempt) ?? ownersByCount.get(attempt))
 }
 
 /**

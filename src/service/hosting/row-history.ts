@@ -1,6 +1,6 @@
 /**
  * Tracks how database rows change in a run that sends one input (a step) at a time. It compares the snapshots taken
- * after each step, and attributes each change to the step during which it happened.
+ * after each step, and notes the step during which each change happened.
  */
 import { groupBy } from '../../base/group-by.ts'
 import { cellsOf } from '../verdict/observation/rows.ts'

@@ -1,4 +1,5 @@
 /** Declares how the rows of databases have changed in a run that sends one input (a step) at a time. */
+import { NO_TIMERS, originOf, provenTimers } from '../../history/write-origin.ts'
 import type { SideEffect } from '../side-effects.ts'
 
 export interface RowVersion {
@@ -30,8 +31,14 @@ export interface RowChanges {
   readonly hasSharedRows: boolean
 }
 
-/** Returns the steps during which the row has changed, or none if its sink has also changed between steps. */
+/**
+ * Gives `originOf` what the snapshots show of a row: the steps during which it has changed, and a timer if its sink has
+ * also changed between steps. The ids in a final row are no evidence, because a later write may have replaced them.
+ */
 export function rowWritersOf(history: RowChanges | undefined, row: SideEffect): readonly number[] {
-  if (history?.changes.get(row.sink)?.hasLateChanges !== false) return []
-  return (history.versions.get(row.sink)?.get(rowIdentityOf(row)) ?? []).flatMap(({ writers }) => writers)
+  const changes = history?.changes.get(row.sink)
+  const versions = (changes && history?.versions.get(row.sink)?.get(rowIdentityOf(row))) ?? []
+  const timers = changes?.hasLateChanges ? provenTimers(new Set([row.sink])) : NO_TIMERS
+  const inProgress = versions.flatMap(({ writers }) => writers)
+  return originOf({ signature: row.sink, named: undefined, inProgress }, timers).inputs
 }

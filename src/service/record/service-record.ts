@@ -18,7 +18,6 @@ import type { StepOrigin } from '../definition/feeds/seeds.ts'
 import type { TrafficRecord } from './traffic-record.ts'
 import type { UnknownReason } from '../../../checkers/verdict.ts'
 import type { UserRecord } from '../../../workloads/user/user-record.ts'
-import type { ServiceReferences } from '../verdict/service-references.ts'
 import type { CallInCode, CodeOutline } from '../hosting/coverage/code-outline.ts'
 
 export interface ServiceRecord extends UserRecord {
@@ -48,8 +47,6 @@ export interface ServiceRecord extends UserRecord {
   readonly coverage: CoverageRecord
   /** Only of real processes. */
   readonly realTime?: RealTimeEnd | undefined
-  /** Only of real processes: what their reference runs have shown. A replay cannot make those again. */
-  readonly storedReferences?: Pick<ServiceReferences, 'comparison' | 'rejectsLarge'>
   /** Only of real processes, if the definition has no feeds: the topics that they have read. */
   readonly learnedFeeds?: readonly { readonly name: string }[] | undefined
 }

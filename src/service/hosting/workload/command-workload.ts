@@ -98,15 +98,17 @@ export function commandWorkload(
       return workloadOf(learned(runState)).drain(context)
     },
     record(ended, runState) {
-      const { firstCutAt, comparison, rejectsLarge } = runState.experiments
-      const faultFreeUntil = Math.min(ended.cluster.faultFreeUntil ?? 0, firstCutAt)
+      const faultFreeUntil = Math.min(ended.cluster.faultFreeUntil ?? 0, runState.experiments.firstCutAt)
       return {
         ...usual.record({ ...ended, cluster: { ...ended.cluster, faultFreeUntil } }, runState),
-        storedReferences: { comparison, rejectsLarge },
         learnedFeeds: definition.feeds.length > 0 ? undefined : learned(runState).feeds,
       }
     },
-    compare: async trial => ({ ...WITHOUT_REFERENCES, ...trial.storedReferences }),
+    storedReferences: ({ experiments: { comparison, rejectsLarge } }) => ({
+      ...WITHOUT_REFERENCES,
+      comparison,
+      rejectsLarge,
+    }),
     check: (trial, references) => workloadOf(learnedIn(trial, definition)).check(trial, references),
   }
 }

@@ -1,11 +1,12 @@
 /**
- * Finds the writes that belong to a record without an id, such as one of a generated operation, by their content. A
- * call or a produced record belongs to a record if it has a word that only this record of the topic has, and no such
- * word of another record. One that names several records may be a snapshot of the process's memory.
+ * Gives `originOf` its evidence for records without an id, such as those of generated operations: a word that only one
+ * record of the topic has serves as its id in calls and produced records. A write for several records is left out,
+ * because it may be a snapshot of the process's memory.
  */
 import type { LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
+import { NO_TIMERS, originOf } from '../../../history/write-origin.ts'
 import type { ServiceRecord } from '../../record/service-record.ts'
 
 interface Write {
@@ -38,9 +39,11 @@ function writesByRecord(run: ServiceRecord, topic: string) {
       for (const word of wordsOf(textOf(record))) recordOfWord.set(word, recordOfWord.has(word) ? undefined : record)
   return groupBy(
     writesIn(run).filter(({ sink }) => sink !== `topic ${topic}`),
-    ({ text }) => {
-      const mentioned = new Set(wordsOf(text).flatMap(word => recordOfWord.get(word) ?? []))
-      return mentioned.size === 1 ? [...mentioned][0] : undefined
+    ({ sink, text }) => {
+      const named = [...new Set(wordsOf(text).flatMap(word => recordOfWord.get(word) ?? []))]
+      // The processes of a suite read all the time, so the time of a write shows no record.
+      const { inputs } = originOf({ signature: sink, named, inProgress: [] }, NO_TIMERS)
+      return inputs.length === 1 ? inputs[0] : undefined
     },
   )
 }
