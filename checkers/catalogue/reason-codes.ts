@@ -23,11 +23,11 @@ export const REASON_CODES = {
     'If the group began after all records, [start at the earliest offset](common-mistakes.md#begins-at-end).',
   ],
   'requests-failed': [
-    'No request or call of some kind has succeeded. Faults may have hit all of them.',
+    'A request or call fails without faults, or none of its kind has succeeded.',
     'If the service did not listen, correct `port` or `service` in [`requests`](consistency.md#requests), or fix ' +
       'the error at its start.',
     'Otherwise correct the body, headers or seeded rows by the response in the reason. If the rejection is ' +
-      'intended, set `checked: false`, or give the operation an `outcome`.',
+      'intended, list it in `refusals`, or give the operation an `outcome`.',
   ],
   unsupported: [
     'The program needs something that the simulation does not offer.',
@@ -45,13 +45,17 @@ export const REASON_CODES = {
       'role `bookkeeping`.',
   ],
   'dead-lettered': [
-    'The service dead-letters its records, even without faults.',
-    'Set `feeds[].value` to a payload that it accepts, or give `trial init` [a sample](services.md#samples).',
+    'The service dead-letters records, even without faults.',
+    'Correct the service or `feeds[].value`. Name intended dead letters in `filtered` of their feed.',
   ],
-  'empty-topics': [
-    'No record reaches an output topic, even without faults.',
-    "Correct the topic's name or the payload. A topic for dead letters takes the role `dead-letter`. One for " +
-      'retries or alerts takes `bookkeeping`, so that it excuses no loss.',
+  'unwritten-result': [
+    'A listed result is never written, even without faults.',
+    'Correct the service, the name or the input. A sink for dead letters takes the role `dead-letter`, and one for ' +
+      'retries or alerts `bookkeeping`.',
+  ],
+  'operation-error': [
+    'An operation throws, even without faults.',
+    'Correct it, or throw `OperationFailed` for an intended refusal.',
   ],
   rejected: [
     'The service logs an error for every record, even without faults.',
@@ -102,7 +106,6 @@ export const REASON_CODES = {
     'A service or client had not [recovered](../reference/passing.md#recovery) when the trial ended, but ' +
       'still might.',
     'Read what it logged after the fault. An instance may have failed to restart or to rejoin its group.',
-    'If a generated operation refuses its input on purpose, throw `OperationFailed`.',
     'Lower the timeouts that the reason lists: a trial adds only [limited ' +
       'time](../guides/property-suites.md#time-for-recovery) for them, 20 minutes for a service.',
     'For a real process, set `recoveryMs` to the longest time that it may take. A longer stall is then [a ' +

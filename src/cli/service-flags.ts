@@ -31,7 +31,7 @@ export const SERVICE_FLAGS = [...ISOLATION_FLAGS, ...NAMES.map(flagOf)]
 export const withServiceFlags = (command: Command): Command =>
   withIsolationFlags(command)
     .option('--feed <TOPIC...>', 'topics that the command after -- reads; default: learned')
-    .option('--writes <TOPIC...>', 'topics that it writes; default: learned')
+    .option('--writes <TOPIC...>', 'the topics of its results; it must write each, and no other')
     .option('--value <TEXT>', 'the value of its records, with {id}; default: {"id":{id},"key":"{key}"}')
     .option('--header <NAME=TEXT...>', 'headers of its records')
     .option('--env <NAME=TEXT...>', 'its environment variables, with {kafka}, {postgres} or {http}')
@@ -63,7 +63,8 @@ export async function typedService(flags: ServiceFlags, command: readonly string
     const value = flags[name]
     return value === undefined ? [] : value === true ? [flagOf(name)] : [flagOf(name), value].flat()
   })
-  return { workload: serviceIn(process.cwd(), optionsOf(flags, command)), words: [...words, '--', ...command] }
+  const workload = serviceIn(process.cwd(), optionsOf(flags, command), undefined, { isWithoutConfig: true })
+  return { workload, words: [...words, '--', ...command] }
 }
 
 function optionsOf(flags: ServiceFlags, command: readonly string[]): ServiceOptions {

@@ -16,6 +16,7 @@ import { byName, checkedByUse, COMMON_FIELDS, fields, filled, OPERATION_FIELDS, 
 import { api, entity, fedTopic, request, topicSchema, writtenTopic } from './input-schemas.ts'
 import { unshown } from './refusal.ts'
 
+const REFUSALS_HINT = "give statuses by route: { 'POST /orders': [409] }"
 const MAX_INSTANCES = 100
 /** A process that ignores SIGTERM must be gone well within the time that a trial gives its services to finish. */
 const MAX_GRACE_PERIOD_MS = 120_000
@@ -172,6 +173,7 @@ export const serviceSchema = fields(
     writes: z.array(writtenTopic, "give a list such as [{ name: 'bills' }]"),
     sinks: byName(sink, "give settings by sink: { 'topic orders-dlq': { role: 'dead-letter' } }"),
     failureResponses: checkedByUse,
+    refusals: byName(z.array(wholeWithin(300, 599), REFUSALS_HINT), REFUSALS_HINT),
     strict: z.literal(true, 'remove it, because every definition is strict; `sinks` says what may differ'),
     postgres: trueOr(postgres),
     mysql: trueOr(store),

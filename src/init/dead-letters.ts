@@ -2,9 +2,10 @@
  * Guesses from their names which topics and tables hold dead letters. `trial init` only turns a guess into a line of
  * the config, which the user can change.
  */
+import { namesDeadLetters, suggestsDeadLetters } from '../base/names/dead-letter-names.ts'
 import { sinkName } from '../base/names/sink-name.ts'
 import { filesIn } from './command/found-command.ts'
-import { wordsIn } from './command/names.ts'
+import { wordsIn } from '../base/text/identifier-words.ts'
 import type { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf, type Expression, isOperation, stringsAmong } from './parsers/code/syntax.ts'
 import { resolved } from '../formats/placeholders.ts'
@@ -13,16 +14,6 @@ import { documentsIn } from './parsers/settings-files.ts'
 import { writtenTablesIn } from './parsers/sql.ts'
 import type { Project } from './project/project.ts'
 import { namesTopic, topicsIn } from './project/source-topics.ts'
-
-const UNMISTAKABLE = /\b(?:dl[qt]s?|dead ?letter(?:s|ed|queue)?)\b/
-const SUGGESTIVE =
-  /\b(?:dead|failed|failures?|errors?|invalid|reject(?:s|ed)|poison|quarantined?|parked|undeliverable|unprocessed)\b/
-
-export const namesDeadLetters = (name: string): boolean => UNMISTAKABLE.test(wordsIn(name).join(' '))
-
-/** This test is looser than `namesDeadLetters`: it also accepts `payment.failed`, which may be a regular result. */
-export const suggestsDeadLetters = (name: string): boolean =>
-  namesDeadLetters(name) || SUGGESTIVE.test(wordsIn(name).join(' '))
 
 const SETTINGS_FILE = /\.(?:ya?ml|properties|toml|ini)$/
 /** Matches a legal topic name. */

@@ -1,5 +1,5 @@
 /** Names the input that a config of `trial init` lacks. A trial would pass without testing it, so `init` exits with 2. */
-import { namesDeadLetters } from './dead-letters.ts'
+import { namesDeadLetters } from '../base/names/dead-letter-names.ts'
 import type { Observed } from './draft.ts'
 
 const LABEL = 'left out  '

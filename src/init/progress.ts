@@ -5,7 +5,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import { isOwnTopic } from '../service/definition/sinks.ts'
 import { errorsOfEveryRecord } from './doctor/remarks.ts'
-import { namesDeadLetters } from './dead-letters.ts'
+import { namesDeadLetters } from '../base/names/dead-letter-names.ts'
 import type { Draft, Observed, ObservedRecord } from './draft.ts'
 import { isForFailures } from './records/outcome.ts'
 

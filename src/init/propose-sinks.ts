@@ -11,13 +11,8 @@ import { without } from '../base/without.ts'
 import type { SinkDefinition } from '../service/definition/definition.ts'
 import { withoutCredentials } from '../service/definition/sinks.ts'
 import { idsIn, withoutIds } from '../service/side-effects.ts'
-import {
-  deadLetterTablesIn,
-  deadLetterTopicsIn,
-  namesDeadLetters,
-  suggestsDeadLetters,
-  topicSettingsIn,
-} from './dead-letters.ts'
+import { namesDeadLetters, suggestsDeadLetters } from '../base/names/dead-letter-names.ts'
+import { deadLetterTablesIn, deadLetterTopicsIn, topicSettingsIn } from './dead-letters.ts'
 import type { Draft, Observed } from './draft.ts'
 import { loginsIn } from './logins.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
@@ -51,17 +46,18 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   // A login before the first input is no result, and needs no role.
   const possibleLogins = possible.filter(sink => evidence.results.includes(sink))
   // A dead-letter topic keeps its role even if some records got there.
-  const results = evidence.results
+  const ends = evidence.results
     .filter(sink => !(isTopic(sink) && namesDeadLetters(sink)) && ![...logins, ...possibleLogins].includes(sink))
     .map(entryOf)
+  // A topic such as `orders.rejected` is a result only beside one that shows that the service accepts some records.
+  const isRejected = ends.every(sink => isTopic(sink) && suggestsDeadLetters(sink)) && !reads.every(suggestsDeadLetters)
+  const results = isRejected ? [] : ends
   // A topic such as `payment.failed` that the service reads is an ordinary input.
   const deadLetters = candidates(draft, evidence, reads).filter(sink =>
     isRead(sink) ? namesDeadLetters(sink) && !reads.every(namesDeadLetters) : suggestsDeadLetters(sink),
   )
-  // Some topics are only in `writes` so that they exist. If they were the only result topics, every verdict would be
-  // unknown, so they need a role.
-  const unused =
-    results.length === 0 || results.some(isTopic) ? [] : draft.writes.map(topicSink).filter(sink => !isRead(sink))
+  // Some topics are only in `writes` so that they exist. Without a role they are results, which must get a record.
+  const unused = results.length === 0 ? [] : draft.writes.map(topicSink).filter(sink => !isRead(sink))
 
   const taken: string[] = []
   const take = (names: readonly string[]): readonly string[] =>
@@ -87,7 +83,7 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   propose(unused, 'bookkeeping', sink => `without faults, ${sink} got no record, and may be for retries or alerts`)
   propose(possibleLogins.map(endpointOf), 'bookkeeping', sink => `${sink} returned a credential, as a login does`)
   const reached = [...(observed?.written ?? []), ...(observed?.process?.writes.map(topicSink) ?? [])].map(entryOf)
-  const rejections = [...failures.map(entryOf), ...reached.filter(sink => deadLetters.includes(sink))]
+  const rejections = [...failures.map(entryOf), ...(isRejected ? ends : []), ...reached.filter(sink => deadLetters.includes(sink))]
   const rejectingSinks = [...new Set(rejections)].filter(
     sink => results.length === 0 && !isRead(sink) && !(sink in sinks) && isWritable(sink, draft),
   )

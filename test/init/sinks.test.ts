@@ -1,6 +1,6 @@
 /** Tests the `sinks` that `trial init` proposes. */
 import { afterAll, expect, it } from 'vitest'
-import { suggestsDeadLetters } from '../../src/init/dead-letters.ts'
+import { suggestsDeadLetters } from '../../src/base/names/dead-letter-names.ts'
 import type { Draft, Observed } from '../../src/init/draft.ts'
 import { finalDraft, surmiseService } from '../../src/init/learn-service.ts'
 import { noRequestedTopics } from '../../src/service/hosting/traffic/requested-topics.ts'
@@ -74,10 +74,16 @@ it('lists no topic that the service reads, except its dead-letter topic', () => 
   expect(proposed(seen, { writes })).toEqual({ 'table bills': 'result', 'topic orders-dlq': 'dead-letter' })
 })
 
-it('proposes to take an unused topic out of the check only if no topic has results', () => {
+it('proposes to take an unused topic out of the check', () => {
   const writes = ['mails', 'bills']
-  expect(proposed({ written: ['topic bills'] }, { writes })).toEqual({ 'topic bills': 'result' })
+  expect(proposed({ written: ['topic bills'] }, { writes })).toEqual({ 'topic bills': 'result', 'topic mails': 'proposed bookkeeping' })
   expect(proposed({ written: ['table bills'] }, { writes })).toMatchObject({ 'topic mails': 'proposed bookkeeping' })
+})
+
+it('takes a topic of rejections for a result only beside another one', () => {
+  const written = ['topic usage.rejected']
+  expect(proposed({ written })).toEqual({ 'topic usage.rejected': 'proposed dead-letter' })
+  expect(proposed({ written: [...written, 'topic usage'] })).toMatchObject({ 'topic usage.rejected': 'result' })
 })
 
 const withTables = (schema: string, handler: string): string =>

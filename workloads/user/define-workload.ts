@@ -211,6 +211,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
   // Workers on other machines compare definitions, and so also what the files of the cluster say.
   const withCluster = { ...definition, described: given.cluster }
   const userCode = { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 }
+  let baselineErrors: SuiteReferences['baselineErrors']
   const workload: ScriptWorkload<ScriptTypes> = {
     kind: 'script',
     name,
@@ -240,7 +241,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     runUserCheck: async (trial, runState) =>
       runUserCheckers(definition, trial, await runUserCheck(definition, trial, runState)),
     recordsClientEnds: needsClientEnds(definition.checkers),
-    compare: suiteReferences,
+    compare: (trial, runs) => suiteReferences(trial, runs, async () => (baselineErrors ??= [...(await runs.baseline(0)).errorsWithoutFaults.values()])),
     check: (trial, references) => scriptVerdict({ definition, folder: surroundings.folder }, trial, references),
   }
   return workload

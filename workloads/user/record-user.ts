@@ -15,6 +15,7 @@ export function recordUser(ended: RunRecord, runState: UserState): UserRecord {
     hasSucceeded: [...runState.recordedFunctions.values()].includes(true),
     progress: recordProgress(runState.progress),
     crashes: runState.clientCrashes,
+    hasErrors: runState.hasErrors,
     errorsWithoutFaults: runState.errorsWithoutFaults,
     extraRetryUs: runState.clientSettings.extraRetryUs,
   }

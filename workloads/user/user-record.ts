@@ -19,6 +19,8 @@ export interface UserRecord extends RunRecord {
   readonly progress: ProgressRecord
   /** How the processes of a suite have ended by themselves. */
   readonly crashes: readonly ClientCrash[]
+  /** An operation has ended with an error other than `OperationFailed`, at any time. */
+  readonly hasErrors: boolean
   /** The errors with which operations have ended before the first fault, by function and source location. */
   readonly errorsWithoutFaults: ReadonlyMap<string, Note>
   /** How much longer than usual the settings of the clients let them retry. */
@@ -49,7 +51,6 @@ export interface ProgressRecord extends Readonly<
   Pick<
     OperationProgress,
     | 'finalFunctions'
-    | 'errors'
     | 'unanswered'
     | 'hasFurtherRounds'
     | 'recoveryUs'

@@ -1,7 +1,7 @@
 /** Gives the verdict of a user's workload on its own clients, from its checks and from how the clients have ended. */
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 import type { CheckResult } from '../../checkers/contract.ts'
-import { coded, reasonIn, type UnknownReason, unknownResult, withReason } from '../../checkers/verdict.ts'
+import { coded, reasonIn, type UnknownVerdict, unknownResult, withReason } from '../../checkers/verdict.ts'
 import type { WorkloadDefinition } from './define-workload.ts'
 import { recoveryVerdict } from './operations/recovery.ts'
 import { DEFAULT_REQUIRES } from './required-settings.ts'
@@ -31,7 +31,7 @@ export function scriptVerdict(
 function userResult(
   definition: WorkloadDefinition,
   trial: ScriptRecord,
-  ofClients: { readonly findings: readonly UserFinding[]; readonly incomplete: UnknownReason | undefined },
+  ofClients: { readonly findings: readonly UserFinding[]; readonly incomplete: UnknownVerdict | undefined },
 ): CheckResult {
   const { name: checker, requires = DEFAULT_REQUIRES, allowed = [] } = definition
   const unknown = (code: ReasonCode, reason: string) => unknownResult(checker, coded(code, reason))

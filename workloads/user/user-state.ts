@@ -34,6 +34,7 @@ export class UserState<Settings extends RunSettings = RunSettings> extends RunSt
   testsRecovery: boolean
   /** Says whether the run has had neither a fault nor a condition so far. */
   isWithoutFaults = (): boolean => false
+  hasErrors = false
   readonly errorsWithoutFaults = new Map<string, Note>()
   readonly clientCrashes: ClientCrash[] = []
 

@@ -14,7 +14,7 @@ import {
   typeUse,
   type Variable,
 } from '../parsers/code/syntax.ts'
-import { wordsIn } from './names.ts'
+import { wordsIn } from '../../base/text/identifier-words.ts'
 
 export interface DataField {
   readonly name: string

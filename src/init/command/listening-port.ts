@@ -8,7 +8,7 @@ import { ProgramCode } from '../parsers/code/program-code.ts'
 import { hasCrashed, hasNoServer, wordsOf } from '../progress.ts'
 import { addressIn } from '../system/addresses.ts'
 import type { FoundCommand } from './found-command.ts'
-import { wordsIn } from './names.ts'
+import { wordsIn } from '../../base/text/identifier-words.ts'
 import { systemAt } from './setting-values.ts'
 
 /** Few ports are tried, because each wrong port costs the whole time that a run waits for a server. */

@@ -33,7 +33,7 @@ import type { FoundCommand } from './found-command.ts'
 import { LISTS, plainTypeOf, refusesTextKeys, WRAPPERS } from './language-types.ts'
 import { decodedTypes, headerParameters, readHeaders } from './record-types.ts'
 import type { Property } from './settings.ts'
-import { isSameName, wordsIn } from './names.ts'
+import { isSameName, wordsIn } from '../../base/text/identifier-words.ts'
 
 export interface RecordGuess extends Corrected {
   /** Tells the user where the guess comes from, for example `the type Order`. */

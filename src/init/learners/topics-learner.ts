@@ -4,7 +4,8 @@
  */
 import { idsIn } from '../../service/side-effects.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
-import { deadLetterTopicsIn, namesDeadLetters } from '../dead-letters.ts'
+import { namesDeadLetters } from '../../base/names/dead-letter-names.ts'
+import { deadLetterTopicsIn } from '../dead-letters.ts'
 import type { ProgramCode } from '../parsers/code/program-code.ts'
 import { itemsOf, stringsAmong } from '../parsers/code/syntax.ts'
 import { named, wordsOf } from '../progress.ts'

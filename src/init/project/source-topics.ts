@@ -2,7 +2,7 @@
  * Finds the strings that a program's source code uses as topic names, for topics that a run of `trial init` does not
  * show.
  */
-import { wordsIn } from '../command/names.ts'
+import { wordsIn } from '../../base/text/identifier-words.ts'
 import { variableReadBy } from '../command/source-settings.ts'
 import { PRODUCER_API } from './kafka-clients.ts'
 import { functionAround, type ProgramCode } from '../parsers/code/program-code.ts'

@@ -3,7 +3,7 @@
  * counter. `trial init` needs this to choose the column's initial value in a seeded row.
  */
 import { isName, unquoted } from '../../base/sql/tokens.ts'
-import { isSameName, wordsIn } from '../command/names.ts'
+import { isSameName, wordsIn } from '../../base/text/identifier-words.ts'
 import { isSourceFile, ProgramCode } from '../parsers/code/program-code.ts'
 import { calleeOf, type Expression } from '../parsers/code/syntax.ts'
 import { flatTokens, statementsOf, type ValuedToken } from '../parsers/sql.ts'

@@ -358,6 +358,12 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
    */
   readonly failureResponses?: Readonly<Record<string, readonly FailureResponse[]>>
   /**
+   * The statuses with which the service refuses some requests on purpose, by route. Without faults, all others need a 2xx.
+   * @default {}
+   * @example { 'POST /orders': [409] }
+   */
+  readonly refusals?: Readonly<Record<string, readonly number[]>>
+  /**
    * Stubs: modules that replace others, by the names under which the programs load them. Paths are relative to the file
    * of the definition.
    * @default {}

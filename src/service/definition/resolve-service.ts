@@ -33,9 +33,11 @@ export const followsIds = (given: ServiceDefinition): boolean => usesDefaultChec
 export function resolveService(given: ServiceDefinition): ResolvedService {
   const { feeds, records, sinks = {}, allowed = [], requires = ['read-stays'] } = given
   const resolvedConditions = resolveConditions(given)
+  const statedResults = Object.keys(sinks).filter(name => sinks[name]!.role === 'result')
   return {
     ...given,
     ...declaredBySinks(given),
+    ...(statedResults.length > 0 && { statedResults }),
     resolvedConditions,
     ordered: resolvedConditions.ordered,
     sinks: Object.fromEntries(

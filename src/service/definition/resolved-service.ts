@@ -10,6 +10,10 @@ import type { ResolvedConditions } from '../../config/conditions.ts'
 export interface ResolvedService extends ServiceDefinition {
   readonly resolvedConditions: ResolvedConditions
   readonly sinks: Readonly<Record<string, SinkDefinition & Required<Pick<SinkDefinition, 'role'>>>>
+  /** The entries of `sinks` that have the role `result` in so many words, if any. */
+  readonly statedResults?: readonly string[]
+  /** Flags of the command line have defined the service, so its sinks can have no roles. */
+  readonly isWithoutConfig?: true
   /** This includes the topics that `sinks` names. */
   readonly writes: readonly WrittenTopicDefinition[]
   /** The smallest and largest number of each kind of input in a trial. The steps of entities count as records. */

@@ -46,6 +46,7 @@ export const checkApi: Check = ({ definition, run, context, trial: { input }, re
     reasonIn(checkerResult) ??
     coded('requests-failed', whyOperationAlwaysFails(api, calls, baseline, input)) ??
     coded('requests-failed', whyReadsOrWritesAllFail(api, isShrunk ? [...calls, ...baseline] : calls)) ??
+    coded('requests-failed', whyCallFailsWithoutFaults(baseline)) ??
     skipped ??
     coded('calls-untested', whyWritesAreEqual(api, [...calls, ...baseline])) ??
     coded('calls-untested', whyReadsAreDiscarded(api, calls)) ??
@@ -80,6 +81,16 @@ function whyOperationAlwaysFails(
       return `no ${f} has succeeded; the last one got ${responseText(ofOperation, input)}`
   }
   return undefined
+}
+
+/** A checker accepts any outcome of `info`, so a mistake in one branch of a handler would pass. */
+function whyCallFailsWithoutFaults(baseline: readonly ApiCall[]): string | undefined {
+  const call = baseline.find(({ completed }) => completed.type === 'info')
+  return (
+    call &&
+    `in the baseline run, a ${call.f} ended with ${call.completed.error}. ` +
+      `If that refusal is intended, let the \`outcome\` of ${call.f} return 'fail'`
+  )
 }
 
 function whyOperationIsSkipped(calls: readonly ApiCall[], input: InputRecord): string | undefined {

@@ -20,7 +20,7 @@ import { findSerialViolations } from './ids/serial-violations.ts'
 import { findShortfalls } from './ids/topic-shortfalls.ts'
 import { topicsWithoutRole } from './exemptions/topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
-import { findAvoidableDeadLetters, findWrongRejections, findAllowedLosses } from './acceptance/allowed-damage.ts'
+import { compareDeadLetters, findWrongRejections, findAllowedLosses } from './acceptance/allowed-damage.ts'
 import { findLateRepeat } from './ids/late-repeats.ts'
 import { findOvertaking } from './exemptions/overtaking-steps.ts'
 import type { Mutable } from '../../base/mutable.ts'
@@ -125,11 +125,12 @@ async function compareWith(
   const needsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
   // A dead letter is a correct way to handle a response that the definition does not expect.
   const countsDeadLetters = needsDeadLetters && trial.hasUnlistedResponse !== true
-  const avoidable = countsDeadLetters
-    ? await findAvoidableDeadLetters(references, { baseline, exceptions: exemptions }, sinks)
-    : []
+  const { avoidable = [], unnamed } = countsDeadLetters
+    ? await compareDeadLetters(references, { baseline, exceptions: exemptions }, sinks)
+    : {}
   const idComparison: Mutable<ServiceComparison> = { baseline, exceptions: exemptions }
   if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
+  if (unnamed !== undefined) idComparison.unnamedDeadLetter = unnamed
   if (stateCheck !== 'unconfirmed-ids') {
     const violations = await findSerialViolations(checkIds(trial, idComparison, sinks), references, sinks, allowed)
     if (violations.length > 0) idComparison.serialViolations = violations

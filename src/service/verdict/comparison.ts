@@ -147,6 +147,8 @@ export interface ServiceComparison {
   /** The exemptions. The key keeps the name under which recordings store them. */
   readonly exceptions: IdExemptions
   readonly serialViolations?: readonly SerialViolation[]
+  /** The id of a step that is a dead letter without faults too, although `filtered` does not name it. */
+  readonly unnamedDeadLetter?: number
   /** The ids of good steps that were wrongly dead-lettered: without faults, the service processes them. */
   readonly goodDeadLetters?: readonly number[]
   /** The requests that took effect and got a 4xx in this trial, but get a 2xx without faults. */

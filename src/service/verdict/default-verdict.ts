@@ -17,7 +17,7 @@ import { sinkWarnings } from './accounting/sink-warnings.ts'
 import { stateFindings } from './state/state-findings.ts'
 import { whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './exemptions/topics-without-role.ts'
-import { whyBaselineIsBroken, whyIncomplete, whyNothingChecked } from './accounting/unknown-reasons.ts'
+import { whyBaselineIsBroken, whyIncomplete, whyInputIsRefused, whyNothingChecked } from './accounting/unknown-reasons.ts'
 import { accountForSteps, countSteps, whyUnexcused } from './accounting/account-for-steps.ts'
 import { findDamage } from './acceptance/allowed-damage.ts'
 import { findNeverCommits } from './positions/never-commits.ts'
@@ -77,6 +77,7 @@ export function defaultVerdict(checkedRun: CheckedRun, waitsForLateWork = true):
   const nothingChecked = whyNothingChecked(checkedRun, state?.isPartial ? undefined : state, waitsForLateWork)
   let partlyChecked: UnknownVerdict | undefined =
     coded('sink-role-needed', whyRoleIsNeeded(checkedRun)) ??
+    whyInputIsRefused(checkedRun) ??
     whyIncomplete(checkedRun) ??
     coded('late-repeat', lateRepeat.reason) ??
     coded('sink-role-needed', whyTopicLacksRecords(shortfalls, sinks))

@@ -270,10 +270,10 @@ export class ProcessReferences {
 
 /** Masks the secrets in a comparison. Sink names stay, because the verdict looks them up. Calls are already masked. */
 function maskedAsJson({ baseline, state, variantRejection, ...rest }: ServiceComparison): ServiceComparison {
-  const { problem, notes } = baseline
+  const { problem, lastError, notes } = baseline
   const withoutSecrets = {
     ...rest,
-    baseline: { ...baseline, ...maskedSentences({ problem, notes }) },
+    baseline: { ...baseline, ...maskedSentences({ problem, lastError, notes }) },
     ...masked({ state, variantRejection }),
   }
   return JSON.parse(JSON.stringify(withoutSecrets)) as ServiceComparison

@@ -8,9 +8,9 @@ import { hasUserState } from '../../../workloads/user/user-state.ts'
 export function rejectOutsideWait(trial: RunningTrial): void {
   if (!hasUserState(trial)) return
   const { simulation, workload, runState } = trial
-  const { clients, errors } = runState.progress
+  const { clients, hasOutcome } = runState.progress
   // A virtual timeout expires before a real response can arrive, so a client with timeouts gets only errors.
-  const hasNoOutcome = clients.length > 0 && ![...errors.values()].includes(null)
+  const hasNoOutcome = clients.length > 0 && !hasOutcome
   const isIdle = [...runState.scriptActivity.endless.values()].includes(true)
   if (simulation.edge.isStuck || hasNoOutcome || isIdle || clients.some(({ phase }) => phase === 'stuck'))
     rejectRealSocket(workload.name, runState)

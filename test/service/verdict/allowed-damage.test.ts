@@ -23,7 +23,7 @@ it('a record without an acknowledgement must take effect if it is in the log', a
 })
 
 it('a request that is rejected on purpose may leave a part of the usual results', async () => {
-  expect(await worstReportOf([{ ...requests(422), invalid: 2 }, DOWN])).toBe('nothing')
+  expect(await worstReportOf([{ ...requests(422), invalid: 2, refusals: { orders: [422] } }, DOWN])).toBe('nothing')
 })
 
 it('a request with a 4xx that is accepted without faults must not take effect', async () => {

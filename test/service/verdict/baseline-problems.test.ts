@@ -1,13 +1,12 @@
 /** Tests which problems of the baseline, a run without faults, show that a service does not work at all. */
 import { describe, expect, it } from 'vitest'
 import { OperationLog } from '../../../src/service/hosting/operation-log.ts'
-import { type Handler, type Model, outcomeOf, verdictOf } from './model-service.ts'
+import { type Handler, type Model, verdictOf } from './model-service.ts'
 import { unreadIn } from '../../../src/service/record/offsets.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id, copy: id, ttl: 1_800_000 })
 
 describe('the baseline', () => {
-  const topics = { 'topic events': {} }
   const dead = { 'topic events': { role: 'dead-letter' } } as const
   const unchecked = { 'table cards': { role: 'bookkeeping' } } as const
 
@@ -48,7 +47,6 @@ describe('the baseline', () => {
       unchecked,
       undefined,
     ],
-    ['an empty result topic', () => {}, topics, 'empty-topics'],
     ['an empty dead-letter topic', () => {}, dead, undefined],
     ['only dead letters', ({ id }, world) => world.send('events', id), dead, 'dead-lettered'],
   ])('has the expected problem, or none, if it contains %s', async (_, more, sinks, code) => {
@@ -99,10 +97,6 @@ describe('the baseline', () => {
     const run = { unreadPartitions: unreadIn('work', log, log.writes) }
     const { outcome, baseline } = await verdictOf({ handle: bills, baseline: run }, [0, 1])
     expect([outcome, baseline.problem?.code]).toEqual([code === undefined ? 'valid' : 'unknown', code])
-  })
-
-  it('is unknown if no record reaches its output topic', async () => {
-    expect(await outcomeOf({ handle: bills, writes: [{ name: 'events' }] }, [0])).toBe('unknown')
   })
 
   it('notes that its input cannot show a race, unless two records write one row', async () => {

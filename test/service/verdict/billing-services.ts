@@ -23,7 +23,12 @@ export const billsOrElse =
 const toDeadLetters: Handler = ({ id }, world) => world.send('dlq', { id })
 /** Dead-letters the invalid record 20, and any record that meets a fault. */
 export const rejects20: Handler = (one, world) => (one.n === 20 || one.fault ? toDeadLetters : bills)(one, world)
-export const DEAD = { handle: rejects20, sinks: { 'topic dlq': { role: 'dead-letter' } } } as const
+export const DEAD = {
+  handle: rejects20,
+  value: n => (n === 20 ? 'invalid' : ''),
+  feeds: [{ name: 'orders', filtered: ({ value }) => value === 'invalid' }],
+  sinks: { 'topic dlq': { role: 'dead-letter' } },
+} as const satisfies Model
 /** The steps are requests, and request 2 gets this status, or no response. */
 export const requests = (status?: number): Model => ({
   ...billing(requestOf(2, status)),

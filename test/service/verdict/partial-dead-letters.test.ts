@@ -119,7 +119,8 @@ it.each<[string, Write]>([
   ['two additions', world => [10, 3].forEach(amount => world.add('accounts', 'ada', amount))],
 ])('a dead letter does not pass for an allowed repeat beside a lost record if each makes %s', async (_, write) => {
   const repeats = { allowed: ['handled-twice'] } as const
-  const model = { ...writing(write), sinks: { ...LEDGER.sinks, 'table ledger': repeats, 'table accounts': repeats } }
+  const table = write === doubleEntry ? 'table ledger' : 'table accounts'
+  const model = { ...writing(write), sinks: { ...LEDGER.sinks, [table]: repeats } }
   expect(await outcomeOf(model, withFaults({ 1: AFTER, 6: 'loss' }))).toMatch(/^(never-handled|wrong-state)$/)
   expect(await outcomeOf(model, withFaults({ 1: AFTER, 6: BEFORE }))).toBe('valid')
 })

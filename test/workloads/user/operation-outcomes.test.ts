@@ -57,18 +57,16 @@ const throwIf = (isBroken: (value: number) => boolean, error?: Error) => (value:
 const odd = throwIf(value => value % 2 === 1)
 const refusedUntil = (ms: number) => throwIf(() => performance.now() < ms, new OperationFailed('read-only'))
 
-it('an error without a fault is a warning with its count and its line', async () => {
-  const { verdict, errors, stats } = await run(register(odd))
-  expect(verdict).toBe('valid')
-  expect(errors).toMatchObject([
-    { amount: stats!['write']!.info, text: expect.stringMatching(/no column.*operation-outcomes\.test\.ts:\d+/) },
-  ])
+it('an error without a fault leaves the trial unknown, and is named with its line', async () => {
+  const { verdict, code, results } = await run(register(odd))
+  expect([verdict, code]).toEqual(['unknown', 'operation-error'])
+  expect(results.find(({ reason }) => reason)!.reason).toMatch(/no column.*outcomes\.test\.ts:\d+.*OperationFailed/)
 })
 
-it('an error after a fault is no warning', async () => {
+it('an error that needs no fault is found although it comes after one', async () => {
   const nemesis: GeneratorDefinition['nemesis'] = async faults => void faults.crash('n1')
-  const { errors, stats } = await run(register(value => odd(value > 6 ? value : 0), { nemesis }))
-  expect([errors, stats!['write']!.info > 0]).toEqual([[], true])
+  const { errors, code } = await run(register(value => odd(value > 6 ? value : 0), { nemesis }))
+  expect([errors, code]).toEqual([[], 'operation-error'])
 })
 
 it(
@@ -76,12 +74,12 @@ it(
   LONG,
   async () => {
     const isLate = (value: number): boolean => value > 6
-    expect(await run(register(throwIf(isLate)))).toMatchObject({ verdict: 'unknown', code: 'not-recovered' })
+    expect(await run(register(throwIf(isLate)))).toMatchObject({ verdict: 'unknown', code: 'operation-error' })
     expect(await run(register(throwIf(isLate, new OperationFailed('full'))))).toMatchObject({ verdict: 'valid' })
   },
 )
 
-it('a dequeue that throws until the next enqueue passes with a warning', async () => {
+it('a dequeue from an empty queue passes if it throws OperationFailed', async () => {
   const queue = register(() => {}, {
     generator: id =>
       id <= 11 ? fc.constant({ f: id <= 3 ? 'put' : 'take' }) : fc.constantFrom({ f: 'put' }, { f: 'take' }),
@@ -94,13 +92,13 @@ it('a dequeue that throws until the next enqueue passes with a warning', async (
           if (f !== 'size') tx.put('size', Math.max(0, before + (f === 'put' ? 1 : -1)))
           return before
         })
-        if (f === 'take' && size === 0) throw new Error('empty')
+        if (f === 'take' && size === 0) throw new OperationFailed('empty')
       },
     checkers: [],
     check: () => true,
   })
   const { verdict, errors, stats } = await run(queue)
-  expect([verdict, errors.length, stats!['size']!.ok]).toEqual(['valid', 1, 4])
+  expect([verdict, errors.length, stats!['size']!.ok]).toEqual(['valid', 0, 4])
 })
 
 it('a trial that has checked nothing goes on, unless its plan is of an earlier release', async () => {
@@ -132,13 +130,13 @@ it(
 
 const SMALL = { seeds: 1, faults: 'none', brokers: 1, simTime: '500ms' } as const
 
-it('runTrials prints the outcomes and the errors of a pass', LONG, async () => {
+it('runTrials prints the outcomes of a pass', LONG, async () => {
   const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => void vi.restoreAllMocks())
-  const { stats } = await runTrials({ ...SMALL, workload: register(odd), out: emptyFolder() })
-  const { ok, info } = stats!['write']!
-  expect(log.mock.calls.join()).toContain(`write: ${ok} ok, 0 fail, ${info} info`)
-  expect(log.mock.calls.join()).toContain('no column for')
+  const workload = register(throwIf(value => value % 2 === 1, new OperationFailed('odd')))
+  const { stats } = await runTrials({ ...SMALL, workload, out: emptyFolder() })
+  const { ok, fail } = stats!['write']!
+  expect(log.mock.calls.join()).toContain(`write: ${ok} ok, ${fail} fail, 0 info`)
 })
 
 it('runTrials says how many trials complete the sweep of a pass', LONG, async () => {

@@ -61,8 +61,8 @@ export class OperationProgress {
   clients: readonly ClientProgress[] = []
   /** The `f` of each final operation. */
   finalFunctions: readonly string[] = []
-  /** By function, the errors of its operations. A function with any definite outcome has null. */
-  readonly errors = new Map<string, string[] | null>()
+  /** Some operation has had a definite outcome. */
+  hasOutcome = false
   /** The functions that no client has got a definite outcome from since one gave up retrying, each with its error. */
   readonly unanswered = new Map<string, string>()
   /** As `Plan.hasFurtherRounds`. */

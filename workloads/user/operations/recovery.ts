@@ -1,15 +1,13 @@
 /** Checks that the clients of a generator have recovered from the faults, and that their history is complete. */
 import type { Note } from '../../../checkers/contract.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
-import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
+import { coded, type UnknownReason, type UnknownVerdict } from '../../../checkers/verdict.ts'
 import { count, duration, listed } from '../../../src/base/text/words.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'
+import { whyOperationFails } from './errors-without-faults.ts'
 import { checkFinalOperations } from './final-operations.ts'
 import type { ClientRecord, ProgressRecord, UserRecord } from '../user-record.ts'
 import type { SuiteReferences } from '../suite-references.ts'
-
-/** Faults may well hit all operations of a function that has fewer. */
-const MIN_ERRORS = 5
 
 const hasProblem = ({ phase, isUnrecovered }: ClientRecord): boolean => phase !== 'done' || isUnrecovered
 
@@ -35,17 +33,18 @@ function excusedClient({ clients, isRecoveryRequired }: ComparedProgress): Clien
 interface RecoveryVerdict {
   readonly findings: readonly ExplainedFinding[]
   readonly notes: readonly Note[]
-  readonly incomplete: UnknownReason | undefined
+  readonly incomplete: UnknownVerdict | undefined
 }
 
-export function recoveryVerdict(trial: UserRecord, { recovering }: SuiteReferences): RecoveryVerdict {
+export function recoveryVerdict(trial: UserRecord, references: SuiteReferences): RecoveryVerdict {
+  const { recovering } = references
   const progress = { ...trial.progress, withoutFaults: recovering?.progress.clients }
   const { clients } = progress
   const stuck = clients.find(({ phase }) => phase === 'stuck')
   const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
   // The trial may have met an error only after its first fault.
   const errors = [...new Map([...(recovering?.errorsWithoutFaults ?? []), ...trial.errorsWithoutFaults]).values()]
-  const incomplete = whyIncomplete(progress)
+  const incomplete = whyOperationFails(references) ?? whyIncomplete(progress)
   const findings = checkFinalOperations(progress)
   if (findings.length > 0) return { findings, notes: errors, incomplete }
   if (recoversWithoutFaults(progress) && (stuck !== undefined || unrecovered.length === clients.length))
@@ -116,7 +115,6 @@ function whyIncomplete(progress: ComparedProgress): UnknownReason | undefined {
   const stuck = clients.find(({ phase }) => phase !== 'done')
   const { name, failedFinal } = clients.find(one => one.failedFinal) ?? {}
   const call = stuck?.pending !== undefined && stuck.pending.operation === undefined ? 'the start' : 'an operation'
-  const [f, messages] = [...progress.errors].find(([, all]) => (all?.length ?? 0) >= MIN_ERRORS) ?? []
   return (
     coded('not-recovered', down && `the process of client '${down.name}' did not stay up`) ??
     coded('client-stuck', stuck && `${call} of client '${stuck.name}' never ended`) ??
@@ -128,7 +126,6 @@ function whyIncomplete(progress: ComparedProgress): UnknownReason | undefined {
       'final-read-incomplete',
       failedFinal && `the final ${failedFinal.f} of client '${name}' ended with ${failedFinal.error}`,
     ) ??
-    coded('nothing-checked', f && `every ${f} ended with an error, such as ${messages!.at(-1)}`) ??
     coded('not-recovered', whyStalled(progress))
   )
 }
@@ -139,7 +136,7 @@ function whyStalled({ hasFurtherRounds, obstacle, unanswered, recoveryUs = 0 }: 
   // Without a further round, only some of the clients have tried the function.
   if (f === undefined || !hasFurtherRounds || obstacle !== undefined) return undefined
   return (
-    `${f} worked at first, and then ended only with info for ${duration(recoveryUs)} while no fault was active: ` +
+    `${f} ended only with info for ${duration(recoveryUs)} while no fault was active: ` +
     `${error}. An operation that refuses on purpose must throw OperationFailed`
   )
 }

@@ -128,8 +128,8 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    */
   readonly checked?: boolean
   /**
-   * The records that the service ignores on purpose: the positions of their samples, from 1, or a function that selects
-   * them. Such a record needs no side effect, unless it has one without faults.
+   * The records that the service ignores or dead-letters on purpose: the positions of their samples, from 1, or a
+   * function that selects them. Such a record needs no side effect, unless it has one without faults.
    * @default []
    * @example ({ value }) => value.type === 'ping'
    */

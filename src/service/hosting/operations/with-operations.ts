@@ -68,7 +68,7 @@ export function withOperations(workload: EntryWorkload<ServiceTypes>, module: Mo
     async compare(trial, runs, stateCheck) {
       if (!trial.hasSucceeded && !(await baselineOf(runs)).works)
         return { ...WITHOUT_REFERENCES, operations: { neverWorks: true } }
-      const ofSuite = await suiteReferences(trial, runs)
+      const ofSuite = await suiteReferences(trial, runs, async () => (await baselineOf(runs)).errors)
       if (isAlone) {
         const neverCommits = mayNeverCommit(definition, trial) && !(await baselineOf(runs)).hasCommits
         return { ...WITHOUT_REFERENCES, operations: { ...ofSuite, neverCommits } }
@@ -125,7 +125,7 @@ function inputOf(clients: GeneratedClients, own: GeneratedOperations, others: Wo
 
 async function runBaseline({ hide }: Module, runs: ServiceRuns) {
   const passed = new PointSurvey()
-  const { traffic, hasSucceeded } = await runs.baseline(0, { pointSurvey: passed })
+  const { traffic, hasSucceeded, errorsWithoutFaults } = await runs.baseline(0, { pointSurvey: passed })
   const { points, commitsByTimer } = passed.result(hide, calls => {
     const endpoints = endpointsOf(calls)
     return name => withEndpoint(name, endpoints)
@@ -133,7 +133,7 @@ async function runBaseline({ hide }: Module, runs: ServiceRuns) {
   // Client libraries read the clock themselves, so a run cannot tell whether the user's code depends on it.
   const ofClients = withViews(points).map(point => ({ ...point, ofClient: { readsClock: true } }))
   const hasCommits = traffic?.account.asksToCommit === true
-  return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded, hasCommits }
+  return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded, errors: [...errorsWithoutFaults.values()], hasCommits }
 }
 
 /** The baseline of the other input has no operations. A name in the second survey ends with its source. */

@@ -34,23 +34,31 @@ export interface Damage extends AllowedDamage {
   readonly accept?: string | undefined
 }
 
-/** Returns the ids of the steps that the trial has dead-lettered, although a run without faults accepts them. */
-export async function findAvoidableDeadLetters(
+/**
+ * Compares the dead letters of a trial with a run without faults. That run accepts the `avoidable` steps. It rejects
+ * the `unnamed` step too, although the definition does not say so.
+ */
+export async function compareDeadLetters(
   references: TrialReferences,
   { baseline, exceptions: { lateDeadLetters = {} } }: ServiceComparison,
   sinks: Sinks,
-) {
+): Promise<{ readonly avoidable?: readonly number[]; readonly unnamed?: number | undefined }> {
   const { trial, selection, runs } = references
   const deadLettersIn = (run: RunObservation, exemptions = {}) =>
     checkIds(run, { baseline, exceptions: exemptions }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
   const dead = deadLettersIn(trial, { lateDeadLetters })
-  if (dead.length === 0) return []
+  if (dead.length === 0) return {}
   // The reference run keeps each entity's order, so that a record that was only rejected for coming early is accepted.
   const orderOf = dead.some(({ entity }) => entity !== undefined) ? entityOrder : commitOrder
   const reference =
     baselineFor(dead, await runs.baseline()) ?? (await references.quick(orderOf(selection.possible, trial.writes)))
   const rejected = new Set(deadLettersIn(reference).map(({ id }) => id))
-  return dead.flatMap(({ id }) => (rejected.has(id) ? [] : id))
+  // Conditions and variants change the input, and a step may be rejected because a fault has hit an earlier one.
+  const isAsDefined = trial.hasConditions !== true && !trial.steps.some(({ isVaried }) => isVaried)
+  const unnamed = dead.find(
+    ({ id, mayBeFiltered, follows, entity }) => rejected.has(id) && (mayBeFiltered ?? follows ?? entity) === undefined,
+  )
+  return { avoidable: dead.flatMap(({ id }) => (rejected.has(id) ? [] : id)), unnamed: isAsDefined ? unnamed?.id : undefined }
 }
 
 /**

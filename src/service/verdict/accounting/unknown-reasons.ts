@@ -1,8 +1,9 @@
 /** Gives the reasons for an unknown verdict: a trial of a service has run to its end, but has proved nothing. */
 import { count } from '../../../base/text/words.ts'
-import { resultTopicsOf } from '../../definition/sinks.ts'
+import { withoutCredentials } from '../../definition/sinks.ts'
 import { storesOf } from '../../definition/stores.ts'
-import { sinkName } from '../../../base/names/sink-name.ts'
+import { deadLetterAdvice } from '../baseline/refused-input.ts'
+import { whyResultIsUnwritten } from './unwritten-results.ts'
 import type { StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import { undeclaredNote } from '../ids/record-findings.ts'
@@ -95,17 +96,24 @@ export function whyNothingChecked(checkedRun: CheckedRun, state: StateResult | u
   )
 }
 
-/** Returns why the trial is unknown if the baseline shows that the service does not work even without faults. */
-export function whyBaselineIsBroken({
-  definition,
-  run,
-  baseline: { problem },
-}: CheckedRun): UnknownVerdict | undefined {
-  if (problem === undefined) return undefined
-  if (problem.code !== 'empty-topics') return { ...coded(problem.code, problem.text), isHopeless: true }
-  // Generated input may reach a topic that the input of the baseline did not.
-  const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
-  return run.state.some(({ sink }) => topics.includes(sink)) ? undefined : coded(problem.code, problem.text)
+/** Returns why the trial is unknown if the service does not work even without faults. */
+export function whyBaselineIsBroken(checkedRun: CheckedRun): UnknownVerdict | undefined {
+  const { problem } = checkedRun.baseline
+  // A recording up to version 0.8.0 may have the problem `empty-topics`, which is an unwritten result.
+  if (problem === undefined || String(problem.code) === 'empty-topics') return whyResultIsUnwritten(checkedRun)
+  return { ...coded(problem.code, problem.text), isHopeless: true }
+}
+
+/** Returns why the trial is unknown if it has input that the baseline lacks, and that is a dead letter without faults. */
+export function whyInputIsRefused({ steps, comparison }: CheckedRun): UnknownVerdict | undefined {
+  const step = steps.find(({ id }) => id === comparison.unnamedDeadLetter)
+  if (step === undefined) return undefined
+  const sink = withoutCredentials(step.deadLetters[0]!)
+  const named = steps.filter(one => one === step || (one.source === step.source && one.mayBeFiltered))
+  return coded(
+    'dead-lettered',
+    `some input of ${step.source} reaches ${sink}, even without faults. ${deadLetterAdvice(step, named)}`,
+  )
 }
 
 /** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */

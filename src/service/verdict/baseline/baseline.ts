@@ -10,7 +10,7 @@ import { type KnownSinks, Sinks } from '../../definition/sinks.ts'
 import { isTopic, type LocatedStep, locateSteps, withTopicsAsResults } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { idsIn } from '../../side-effects.ts'
-import { type BaselineProblem, findProblem } from './broken-service.ts'
+import { type BaselineProblem, errorText, findProblem } from './broken-service.ts'
 import { mayBeResult, requiredTopics } from './intermediate-topics.ts'
 import { type RequiredSink, requiredSinks } from './required-sinks.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -29,6 +29,8 @@ export interface ServiceBaseline extends KnownSinks {
   /** True if the input has led to a write that contains no id. */
   readonly hasUnnamedWrites: boolean
   readonly errors: NonNullable<BaselineEvidence['baselineErrors']>
+  /** The last error of a statement, send or call. Absent in recordings of earlier releases. */
+  readonly lastError?: string | undefined
   readonly problem: BaselineProblem | undefined
   readonly notes: readonly Note[]
 }
@@ -62,6 +64,7 @@ export function learnBaseline(
     ({ source }) => source,
   )
   const start = baseline.intervals[0]?.from ?? Infinity
+  const lastError = baseline.errors.findLast(({ isConflict }) => !isConflict)
   const problem = findProblem(definition, baseline, sinks)
   return {
     used,
@@ -81,6 +84,7 @@ export function learnBaseline(
         hasChanged && ids.size === 0 && time >= start && sinks.of(sink).role === 'result',
     ),
     errors: [...new Map(errors.map(error => [`${error.place} ${error.code}`, error])).values()],
+    lastError: lastError && errorText(lastError),
     problem: problem && {
       ...problem,
       text: `in the baseline run, ${problem.text}. At the end, ${baseline.lastOutput}`,

@@ -5,19 +5,21 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { parseSink, sinkName } from '../../../base/names/sink-name.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { resultTopicsOf, type Sinks } from '../../definition/sinks.ts'
+import type { Sinks } from '../../definition/sinks.ts'
 import { storesOf } from '../../definition/stores.ts'
 import { locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import { isStored } from '../../side-effects.ts'
+import { deadLettered, doubtfulResult, refusedRequest } from './refused-input.ts'
 import type { SinkError, SinkWrite } from '../../record/writes.ts'
 
 export interface BaselineProblem {
   readonly code:
     | 'failing-write'
     | 'dead-lettered'
-    | 'empty-topics'
+    | 'requests-failed'
+    | 'sink-role-needed'
     | 'rejected'
     | 'unread-partition'
     | 'unchanged-table'
@@ -26,17 +28,17 @@ export interface BaselineProblem {
 }
 
 const MAX_MESSAGE = 300
-/** SQLSTATEs of a statement that the database cannot run at all. No service expects them, unlike a missing table. */
-const NOT_SUPPORTED = ['42601', '0A000']
 
-const errorText = ({ code, message }: SinkError): string => shortened(`${code} ${message}`.trim(), MAX_MESSAGE)
+export const errorText = ({ code, message }: SinkError): string => shortened(`${code} ${message}`.trim(), MAX_MESSAGE)
 
 export function findProblem(definition: ResolvedService, baseline: RunObservation, sinks: Sinks) {
   if (!baseline.gotInput) return undefined
+  const steps = locateSteps(baseline, sinks)
   return (
     failingWrite(baseline, sinks) ??
-    deadLettered(baseline, sinks) ??
-    emptyTopics(definition, baseline) ??
+    deadLettered(steps) ??
+    refusedRequest(definition, steps) ??
+    doubtfulResult(definition, baseline, sinks) ??
     rejected(definition, baseline, sinks) ??
     unreadPartition(baseline) ??
     unchangedTable(baseline, sinks)
@@ -81,37 +83,6 @@ function isSameResource(one: string, other: string): boolean {
   if (parseSink(one).kind !== 'call') return one === other
   const [shorter, longer] = [one, other].map(sink => `${sink.slice(sink.indexOf(' '))}/`).sort()
   return longer!.startsWith(shorter!)
-}
-
-/**
- * Finds a feed whose records are all dead-lettered. One record may get through, because the first of several equal
- * records passes a unique key.
- */
-function deadLettered(run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
-  const checked = locateSteps(run, sinks).filter(({ checks }) => checks === 'all')
-  for (const [source, steps] of groupBy(checked, step => step.source)) {
-    const ends = steps.flatMap(({ deadLetters }) => deadLetters[0] ?? [])
-    if (ends.length < Math.max(1, steps.length - 1)) continue
-    const text =
-      `the records of ${source} reach ${ends[0]}, so the service seems to reject them. ` +
-      'Set `feeds[].value` to a payload that it accepts'
-    return { code: 'dead-lettered', sink: ends[0]!, text }
-  }
-  return undefined
-}
-
-function emptyTopics(definition: ResolvedService, run: RunObservation): BaselineProblem | undefined {
-  const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
-  const expected = topics.filter(sink => !run.intermediate.has(sink))
-  if (expected.length === 0 || run.state.some(({ sink }) => topics.includes(sink))) return undefined
-  const cause = run.errors.findLast(({ sink = '', code }) => topics.includes(sink) || NOT_SUPPORTED.includes(code))
-  const error = cause ?? run.errors.findLast(({ isConflict }) => !isConflict)
-  const text =
-    `no record reaches ${expected.join(' or ')}. ` +
-    (error === undefined ? '' : `The last error was: ${errorText(error)}. `) +
-    `If a topic is only for dead letters, add to \`sinks\`: '${expected[0]}': { role: 'dead-letter' }. ` +
-    "A topic for retries or alerts takes the role 'bookkeeping'"
-  return { code: 'empty-topics', sink: expected[0]!, text }
 }
 
 /**

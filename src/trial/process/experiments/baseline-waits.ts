@@ -48,13 +48,13 @@ export async function awaitBaselineWork(waits: RecordWaits, batch: FedBatch): Pr
     (cluster.attribution.pollsOwnWrites || cluster.now - tracker.lastProgressAt < msToUs(FIRST_RELAY_MS))
   const haveAllWrites = (): boolean =>
     ids.every(id => !expected.hasMissingWrite(id) && expected.hasAllWrites(id, baselineWrites)) &&
-    (known !== undefined || (hasWrittenResultTopic(waits) && !mayBeRelayed()))
+    (known !== undefined || (hasWrittenResultTopics(waits) && !mayBeRelayed()))
   const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.writeDelayMs ?? expected.writeDelayMs))
   await waits.until('the writes for the baseline records', () => haveAllWrites() || shouldStop(writeMs))
 
   // A topic that the service reads may be in `writes` only so that it exists, as a retry topic is.
   const hasOutput = resultTopicsOf(definition).some(name => !cluster.topics.reads.has(name))
-  const lacksSends = hasOutput && !hasWrittenResultTopic(waits) && ids.every(id => expected.hasOnlyDatabaseWrites(id))
+  const lacksSends = hasOutput && !hasWrittenResultTopics(waits) && ids.every(id => expected.hasOnlyDatabaseWrites(id))
   if (lacksSends && hasWrites() && isFirst && known === undefined && !cluster.isSurvey)
     await waits.until('a relay to send to the topics in `writes`', () => haveAllWrites() || shouldStop(POLLING_JOB_MS))
 
@@ -63,10 +63,13 @@ export async function awaitBaselineWork(waits: RecordWaits, batch: FedBatch): Pr
   await waits.forQuiet(known === undefined && isFirst ? LATE_WORK_MS / 3 : SETTLE_MS)
 }
 
-/** Whether the service has written to one of the result topics that its definition lists, or it lists none. */
-function hasWrittenResultTopic({ cluster, definition }: RecordWaits): boolean {
-  const topics = resultTopicsOf(definition)
-  return topics.length === 0 || topics.some(name => cluster.topics.writes.has(name))
+/** Whether the service has written to each result topic that its definition lists, and that it does not read. */
+function hasWrittenResultTopics({ cluster: { topics }, definition }: RecordWaits): boolean {
+  const listed = resultTopicsOf(definition)
+  const outputs = listed.filter(name => !topics.reads.has(name))
+  return outputs.length > 0
+    ? outputs.every(name => topics.writes.has(name))
+    : listed.length === 0 || listed.some(name => topics.writes.has(name))
 }
 
 /** Returns how long to wait for a commit while the service's commit interval is unknown. */

@@ -1,4 +1,4 @@
-/** Splits identifiers into words, so that `trial init` can match names across the naming styles of languages. */
+/** Splits identifiers into words, so that names can be matched across the naming styles of languages. */
 
 /** `orderId`, `order_id` and `ORDER-ID` give `order` and `id`. */
 export const wordsIn = (name: string): readonly string[] =>

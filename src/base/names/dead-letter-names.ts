@@ -1,0 +1,12 @@
+/** Guesses from its name whether a sink holds dead letters. A guess only leads to a question, and gives no sink a role. */
+import { wordsIn } from '../text/identifier-words.ts'
+
+const UNMISTAKABLE = /\b(?:dl[qt]s?|dead ?letter(?:s|ed|queue)?)\b/
+const SUGGESTIVE =
+  /\b(?:dead|failed|failures?|errors?|invalid|reject(?:s|ed)|poison|quarantined?|parked|undeliverable|unprocessed)\b/
+
+export const namesDeadLetters = (name: string): boolean => UNMISTAKABLE.test(wordsIn(name).join(' '))
+
+/** This test is looser than `namesDeadLetters`: it also accepts `payment.failed`, which may be a regular result. */
+export const suggestsDeadLetters = (name: string): boolean =>
+  namesDeadLetters(name) || SUGGESTIVE.test(wordsIn(name).join(' '))

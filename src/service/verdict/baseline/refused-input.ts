@@ -1,0 +1,123 @@
+/**
+ * Finds input that a service refuses without faults, although the definition does not name that refusal. A reference
+ * run refuses the same input, so no comparison would show that a typo has turned every refund into a dead letter.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import { namesDeadLetters, suggestsDeadLetters } from '../../../base/names/dead-letter-names.ts'
+import { parseSink } from '../../../base/names/sink-name.ts'
+import { shortened } from '../../../base/text/shortened.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { isOwnTopic, type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import { shownBody } from '../../hosting/shown-body.ts'
+import { isTopic, type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { BaselineProblem } from './broken-service.ts'
+
+const MAX_SHOWN_LENGTH = 300
+
+const bySource = (steps: readonly LocatedStep[]) =>
+  groupBy(
+    steps.filter(({ checks }) => checks === 'all'),
+    ({ source }) => source,
+  )
+
+/** The trial has made up the input of a variant, so the definition cannot name it. */
+const mayBeRefused = ({ mayBeFiltered, isVaried }: LocatedStep): boolean => (mayBeFiltered ?? isVaried) === true
+
+/** @param steps those of a run without faults */
+export function deadLettered(steps: readonly LocatedStep[]): BaselineProblem | undefined {
+  for (const [source, own] of bySource(steps)) {
+    const dead = own.filter(({ deadLetters }) => deadLetters.length > 0)
+    // Whatever the definition names, the work on a feed is tested only if some record gets through.
+    const isAll = dead.length === own.length
+    const first = isAll ? dead[0] : dead.find(step => !mayBeRefused(step))
+    if (first === undefined) continue
+    const sink = withoutCredentials(first.deadLetters[0]!)
+    const text = isAll
+      ? `the records of ${source} reach ${sink}, so the service seems to reject them. ` +
+        'Set `feeds[].value` to a payload that it accepts'
+      : `${dead.length} of ${own.length} inputs of ${source} reach ${sink}. ${deadLetterAdvice(first, own)}`
+    return { code: 'dead-lettered', sink, text }
+  }
+  return undefined
+}
+
+/** Names a step that is a dead letter without faults, and the line that declares that. */
+export function deadLetterAdvice({ id, record, sample }: LocatedStep, ofSource: readonly LocatedStep[]): string {
+  const named = ofSource.filter(({ deadLetters, mayBeFiltered }) => deadLetters.length > 0 || mayBeFiltered)
+  const samples = [...new Set(named.flatMap(step => step.sample ?? []))].sort((a, b) => a - b)
+  const filter = sample === undefined ? '({ value }) => …' : `[${samples.join(', ')}]`
+  const value = record?.value ? `: ${shortened(record.value.replace(`${id} in `, ''), MAX_SHOWN_LENGTH)}` : ''
+  return record === undefined
+    ? `One is request ${id}. If that is intended, give such requests an entry of their own with \`checked: false\``
+    : `One is record ${id}${value}. If that is intended, select such records in their feed with \`filtered: ${filter}\``
+}
+
+/** @param steps those of a run without faults */
+export function refusedRequest(
+  { refusals = {} }: ResolvedService,
+  steps: readonly LocatedStep[],
+): BaselineProblem | undefined {
+  for (const [route, own] of bySource(steps)) {
+    const named = refusals[route] ?? []
+    const refused = own.filter(
+      ({ request, isAcknowledged, isVaried }) =>
+        request !== undefined && !isAcknowledged && !isVaried && !named.includes(request.response?.status ?? 0),
+    )
+    if (refused.length === 0) continue
+    const { id, response, error } = refused[0]!.request!
+    const got = response
+      ? shortened(`${response.status} ${shownBody(response)}`.replace(/\s+/g, ' ').trim(), MAX_SHOWN_LENGTH)
+      : `no response (${error})`
+    const statuses = [...new Set([...named, ...refused.flatMap(({ request }) => request!.response?.status ?? [])])]
+    const line = `refusals: { '${route}': [${statuses.sort((a, b) => a - b).join(', ')}] }`
+    const advice = response ? `. If that is intended, add \`${line}\`` : ''
+    const text = `${refused.length} of ${own.length} requests ${route} are not accepted. Request ${id} got ${got}${advice}`
+    return { code: 'requests-failed', sink: route, text }
+  }
+  return undefined
+}
+
+/**
+ * Finds a topic that counts as a result only by default, but may hold refusals. No run can tell the two apart, because
+ * a dead letter has the id of its input, as a result does.
+ */
+export function doubtfulResult(
+  { writes, sinks: listed, isWithoutConfig, statedResults = [] }: ResolvedService,
+  run: RunObservation,
+  sinks: Sinks,
+): BaselineProblem | undefined {
+  const problem = (sink: string, text: string) => ({ code: 'sink-role-needed', sink, text }) as const
+  if (isWithoutConfig) {
+    const { sink } =
+      run.writes.find(({ sink: written }) => {
+        const { name } = parseSink(written)
+        const isKnown = run.intermediate.has(written) || writes.some(topic => topic.name === name)
+        return isTopic(written) && !isKnown && !isOwnTopic(name, run.groups ?? [])
+      }) ?? {}
+    if (sink === undefined) return undefined
+    const flag = ['--writes', ...writes.map(({ name }) => name), parseSink(sink).name].join(' ')
+    return problem(
+      sink,
+      `the service writes to ${sink}, which is not named as a result. If it is one, run with \`${flag}\`. ` +
+        'If it holds dead letters, give `--feed` and a `--value` that the service accepts',
+    )
+  }
+  const isDoubtful = (sink: string): boolean =>
+    isTopic(sink) && suggestsDeadLetters(sink) && !statedResults.includes(sink)
+  for (const [source, steps] of bySource(locateSteps(run, sinks))) {
+    const results = [...new Set(steps.flatMap(step => [...step.results.keys()]))]
+    const hasOthers = run.writes.some(({ sink }) => sinks.of(sink).role === 'result' && !isDoubtful(sink))
+    // A topic such as `payment.failed` is an ordinary result beside others, or of a service that reads such a topic.
+    const isOnlyResult = !hasOthers && !suggestsDeadLetters(source)
+    const sink = results.filter(isDoubtful).find(topic => isOnlyResult || namesDeadLetters(topic))
+    if (sink === undefined || steps.some(({ isVaried }) => isVaried)) continue
+    const where = sink in listed ? 'its entry in `sinks`' : `'${sink}' in \`sinks\``
+    return problem(
+      sink,
+      `the input of ${source} reaches ${sink}, which is named like dead letters. If it ` +
+        `holds those, give ${where} \`role: 'dead-letter'\`. If it is a result, state \`role: 'result'\``,
+    )
+  }
+  return undefined
+}

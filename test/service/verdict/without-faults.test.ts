@@ -1,0 +1,72 @@
+/** Without faults, each input succeeds and each listed result is written, unless the definition names the refusal. */
+import { describe, expect, it } from 'vitest'
+import { type Handler, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
+
+const bills: Handler = ({ id }, world) => world.put('bills', { id })
+const whyOf = async (model: Model, deliveries = [0, 2]) => {
+  const { whyNothingChecked, whyPartlyChecked } = await verdictOf(model, deliveries)
+  return whyNothingChecked ?? whyPartlyChecked
+}
+const unknown = (reasonCode: string, line: string) => ({ reasonCode, reason: expect.stringContaining(line) })
+
+describe('dead letters', () => {
+  const rejecting = (isRejected: (n: number) => boolean, filtered?: (n: number) => boolean): Model => ({
+    handle: (one, world) => (isRejected(one.n) ? world.send('dlq', one.id) : bills(one, world)),
+    value: n => `{"n":${n}}`,
+    feeds: [{ name: 'orders', filtered: ({ value }) => filtered?.((value as { n: number }).n) ?? false }],
+    sinks: { 'topic dlq': { role: 'dead-letter' } },
+  })
+
+  it.each([
+    ['the baseline', 3, [0, 2]],
+    ['only the trial', 20, [0, 20]],
+  ])('of a single record that %s has must be named', async (_, rejected, deliveries) => {
+    const isRejected = (n: number): boolean => n === rejected
+    expect(await whyOf(rejecting(isRejected), deliveries)).toMatchObject(unknown('dead-lettered', 'filtered: '))
+    expect(await outcomeOf(rejecting(isRejected, isRejected), deliveries)).toBe('valid')
+  })
+
+  it('of samples are named by their positions', async () => {
+    const model = { ...rejecting(n => n % 2 === 1), origin: (n: number) => ({ sample: (n % 4) + 1 }) }
+    expect(await whyOf(model)).toMatchObject(unknown('dead-lettered', 'filtered: [2, 4]'))
+  })
+
+  it('of all records cannot be named', async () => {
+    const all = (): boolean => true
+    expect(await whyOf(rejecting(all, all))).toMatchObject(unknown('dead-lettered', 'seems to reject them'))
+  })
+})
+
+it('a refused request must have its status in `refusals`', async () => {
+  const model: Model = { handle: (one, world) => one.n !== 3 && bills(one, world), hasRequests: true, invalid: 3 }
+  const source = () => 'POST /'
+  expect(await whyOf({ ...model, source, refusals: { 'POST /': [409] } })).toMatchObject(
+    unknown('requests-failed', "refusals: { 'POST /': [409, 422] }"),
+  )
+  expect(await outcomeOf({ ...model, source, refusals: { 'POST /': [422] } }, upTo(5))).toBe('valid')
+})
+
+describe('a listed result', () => {
+  const handle: Handler = (one, world) => (bills(one, world), world.send('billed', one.id))
+
+  it.each<[string, Partial<Model>]>([
+    ['topic mails', { writes: [{ name: 'billed' }, { name: 'mails' }] }],
+    ['table mails', { sinks: { 'table mails': { optional: true } } }],
+    ['host mail.example', { sinks: { 'host mail.example': {} } }],
+    ['key mail:*', { redis: { results: ['mail:*'] } }],
+  ])('such as %s must be written, or have another role', async (sink, listed) => {
+    const line = `'${sink}': { role: 'bookkeeping' }`
+    expect(await whyOf({ handle, ...listed })).toMatchObject(unknown('unwritten-result', line))
+    expect(await outcomeOf({ handle, ...listed, sinks: { [sink]: { role: 'bookkeeping' } } }, [0])).toBe('valid')
+  })
+})
+
+it.each<[string, Handler, string | undefined]>([
+  ['orders.rejected', () => {}, 'sink-role-needed'],
+  ['orders.rejected', bills, undefined],
+  ['orders.DLT', bills, 'sink-role-needed'],
+])('the result %s needs a stated role if it may hold refusals: case %#', async (topic, more, code) => {
+  const handle: Handler = (one, world) => (more(one, world), world.send(topic, one.id))
+  expect((await whyOf({ handle, sinks: { [`topic ${topic}`]: {} } }))?.reasonCode).toBe(code)
+  expect(await outcomeOf({ handle, sinks: { [`topic ${topic}`]: { role: 'result' } } }, [0])).toBe('valid')
+})
