@@ -12,7 +12,7 @@ export interface SuiteReferences extends ReferenceResults {
   readonly withoutFaults?: UserRecord
   /** The same plan without faults, in which the clients are tested for their recovery as in the trial. */
   readonly recovering?: UserRecord
-  /** The errors of operations in the baseline, if the trial has had any error. */
+  /** The errors of operations in the baseline. It is not run for a trial without errors. */
   readonly baselineErrors?: readonly Note[]
 }
 

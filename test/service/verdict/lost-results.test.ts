@@ -53,10 +53,7 @@ const service = (behaviour: string, times = 1): Workload =>
     env: { MOODS: behaviour },
     instances: 1,
     feeds: [{ name: 'requests', partitions: 1, times: { 'topic permits': times } }],
-    writes: [
-      { name: 'permits', partitions: 1 },
-      { name: 'refusals', partitions: 1 },
-    ],
+    writes: [{ name: 'permits', partitions: 1 }],
     records: [3, 3],
   })
 
@@ -87,7 +84,6 @@ const counts = (permits: number) => ({
   places: [
     { place: 'table seen in permits.db', reached: 3, isRequired: true },
     { place: 'topic permits', reached: permits, isRequired: true },
-    { place: 'topic refusals', reached: 0, isRequired: false },
   ],
 })
 

@@ -98,7 +98,7 @@ it('a dequeue from an empty queue passes if it throws OperationFailed', async ()
     check: () => true,
   })
   const { verdict, errors, stats } = await run(queue)
-  expect([verdict, errors.length, stats!['size']!.ok]).toEqual(['valid', 0, 4])
+  expect([verdict, errors.length, stats!['size']!.ok]).toEqual(['valid', 0, 2])
 })
 
 it('a trial that has checked nothing goes on, unless its plan is of an earlier release', async () => {

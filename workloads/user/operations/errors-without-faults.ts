@@ -7,6 +7,7 @@ import { count } from '../../../src/base/text/words.ts'
 import type { SuiteReferences } from '../suite-references.ts'
 import { isError } from '../../../src/base/runtime/built-ins.ts'
 import type { UserCalls } from '../scripts/user-calls.ts'
+import type { UserRecord } from '../user-record.ts'
 import type { UserState } from '../user-state.ts'
 
 /** @param thrown what the user's function has thrown. Without it, the line is that of the current call. */
@@ -26,12 +27,14 @@ export function noteError(runState: UserState, calls: UserCalls, f: string, mess
 }
 
 /** Only the user can tell a mistake from an intended refusal, so the trial is unknown, and its findings still count. */
-export function whyOperationFails(references: SuiteReferences): UnknownVerdict | undefined {
-  const { baselineErrors = [], withoutFaults, recovering } = references
-  const [error] = [...baselineErrors, ...((withoutFaults ?? recovering)?.errorsWithoutFaults.values() ?? [])]
+export function whyOperationFails(trial: UserRecord, references: SuiteReferences): UnknownVerdict | undefined {
+  const { baselineErrors, withoutFaults, recovering } = references
+  // A trial whose plan has no faults gets no reference runs, because it is one itself.
+  const plain = baselineErrors === undefined ? trial : (withoutFaults ?? recovering)
+  const error = baselineErrors?.[0] ?? [...(plain?.errorsWithoutFaults.values() ?? [])][0]
   if (error === undefined) return undefined
   const reason =
     `in a run without faults, ${error.text}, ${count(error.amount, 'time')}. ` +
     'If that refusal is intended, write `throw new OperationFailed(reason)`, or with `context.record`, call `fail`'
-  return { ...coded('operation-error', reason), ...(baselineErrors.length > 0 && { isHopeless: true }) }
+  return { ...coded('operation-error', reason), ...(error === baselineErrors?.[0] && { isHopeless: true }) }
 }

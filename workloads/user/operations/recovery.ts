@@ -44,7 +44,7 @@ export function recoveryVerdict(trial: UserRecord, references: SuiteReferences):
   const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
   // The trial may have met an error only after its first fault.
   const errors = [...new Map([...(recovering?.errorsWithoutFaults ?? []), ...trial.errorsWithoutFaults]).values()]
-  const incomplete = whyOperationFails(references) ?? whyIncomplete(progress)
+  const incomplete = whyOperationFails(trial, references) ?? whyIncomplete(progress)
   const findings = checkFinalOperations(progress)
   if (findings.length > 0) return { findings, notes: errors, incomplete }
   if (recoversWithoutFaults(progress) && (stuck !== undefined || unrecovered.length === clients.length))

@@ -93,7 +93,7 @@ it('waits for a circuit breaker as long as `recoveryMs` says', LONG, async () =>
 })
 
 it('does not blame the faults for errors that also occur without them', LONG, async () => {
-  expect(await run(closed, { client: () => closed })).toMatchObject({ findings: [], code: 'nothing-checked' })
+  expect(await run(closed, { client: () => closed })).toMatchObject({ findings: [], code: 'operation-error' })
 })
 
 it('does not pass a function that stays broken while another works', LONG, async () => {
@@ -140,7 +140,8 @@ it.each([
 })
 
 it('is unknown if a final read fails without a time for recovery', async () => {
-  const result = await run(closed, { ...setWith(closed), recoveryMs: false }, noFaults)
+  const refused = () => Promise.reject(new OperationFailed('refused'))
+  const result = await run(closed, { ...setWith(refused), recoveryMs: false }, noFaults)
   expect(result).toMatchObject({ findings: [], code: 'final-read-incomplete' })
 })
 
