@@ -83,7 +83,11 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   propose(unused, 'bookkeeping', sink => `without faults, ${sink} got no record, and may be for retries or alerts`)
   propose(possibleLogins.map(endpointOf), 'bookkeeping', sink => `${sink} returned a credential, as a login does`)
   const reached = [...(observed?.written ?? []), ...(observed?.process?.writes.map(topicSink) ?? [])].map(entryOf)
-  const rejections = [...failures.map(entryOf), ...(isRejected ? ends : []), ...reached.filter(sink => deadLetters.includes(sink))]
+  const rejections = [
+    ...failures.map(entryOf),
+    ...(isRejected ? ends : []),
+    ...reached.filter(sink => deadLetters.includes(sink)),
+  ]
   const rejectingSinks = [...new Set(rejections)].filter(
     sink => results.length === 0 && !isRead(sink) && !(sink in sinks) && isWritable(sink, draft),
   )

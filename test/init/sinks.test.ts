@@ -76,7 +76,10 @@ it('lists no topic that the service reads, except its dead-letter topic', () => 
 
 it('proposes to take an unused topic out of the check', () => {
   const writes = ['mails', 'bills']
-  expect(proposed({ written: ['topic bills'] }, { writes })).toEqual({ 'topic bills': 'result', 'topic mails': 'proposed bookkeeping' })
+  expect(proposed({ written: ['topic bills'] }, { writes })).toEqual({
+    'topic bills': 'result',
+    'topic mails': 'proposed bookkeeping',
+  })
   expect(proposed({ written: ['table bills'] }, { writes })).toMatchObject({ 'topic mails': 'proposed bookkeeping' })
 })
 

@@ -8,7 +8,9 @@ import { installed } from '../init/projects.ts'
 afterAll(removeFolders)
 
 const FOLDER = new URL('programs/without-faults/', import.meta.url)
-const PROGRAMS = Object.fromEntries(readdirSync(FOLDER).map(name => [name, readFileSync(new URL(name, FOLDER), 'utf8')]))
+const PROGRAMS = Object.fromEntries(
+  readdirSync(FOLDER).map(name => [name, readFileSync(new URL(name, FOLDER), 'utf8')]),
+)
 
 async function run(fields: string, scenario = 'no fault') {
   const config = `import { defineService } from 'kafka-trial'
@@ -54,7 +56,10 @@ it('half of the additions of a suite throw', async () => {
   expect(outcome.text).toContain('Invalid topic')
 })
 
-it.skipIf(process.platform === 'win32')('a command without a config sends every record to a topic that is not named', async () => {
-  const flags = 'run --faults none --conditions none --instances 1 -- node router.mjs'.split(' ')
-  expect(await outcomeOf(trial(installed(PROGRAMS), ...flags))).toEqual(unknown('`--writes orders.DLT`'))
-})
+it.skipIf(process.platform === 'win32')(
+  'a command without a config sends every record to a topic that is not named',
+  async () => {
+    const flags = 'run --faults none --conditions none --instances 1 -- node router.mjs'.split(' ')
+    expect(await outcomeOf(trial(installed(PROGRAMS), ...flags))).toEqual(unknown('`--writes orders.DLT`'))
+  },
+)

@@ -241,7 +241,12 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     runUserCheck: async (trial, runState) =>
       runUserCheckers(definition, trial, await runUserCheck(definition, trial, runState)),
     recordsClientEnds: needsClientEnds(definition.checkers),
-    compare: (trial, runs) => suiteReferences(trial, runs, async () => (baselineErrors ??= [...(await runs.baseline(0)).errorsWithoutFaults.values()])),
+    compare: (trial, runs) =>
+      suiteReferences(
+        trial,
+        runs,
+        async () => (baselineErrors ??= [...(await runs.baseline(0)).errorsWithoutFaults.values()]),
+      ),
     check: (trial, references) => scriptVerdict({ definition, folder: surroundings.folder }, trial, references),
   }
   return workload

@@ -17,7 +17,12 @@ import { sinkWarnings } from './accounting/sink-warnings.ts'
 import { stateFindings } from './state/state-findings.ts'
 import { whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './exemptions/topics-without-role.ts'
-import { whyBaselineIsBroken, whyIncomplete, whyInputIsRefused, whyNothingChecked } from './accounting/unknown-reasons.ts'
+import {
+  whyBaselineIsBroken,
+  whyIncomplete,
+  whyInputIsRefused,
+  whyNothingChecked,
+} from './accounting/unknown-reasons.ts'
 import { accountForSteps, countSteps, whyUnexcused } from './accounting/account-for-steps.ts'
 import { findDamage } from './acceptance/allowed-damage.ts'
 import { findNeverCommits } from './positions/never-commits.ts'

@@ -192,7 +192,10 @@ function modelOf(service: Service, { period }: Run): Model {
   const running = new WeakMap<World, Plans>()
   const isUnnamed = (n: number): boolean => service.eventId === 'absent' && eventOf(service, n).entity !== undefined
   return {
-    feeds: [{ name: 'plan-events', filtered: ({ value }) => ['viewed', 'migrated'].includes(value.type) }, { name: 'partner-events' }],
+    feeds: [
+      { name: 'plan-events', filtered: ({ value }) => ['viewed', 'migrated'].includes(value.type) },
+      { name: 'partner-events' },
+    ],
     // A request that is cut off keeps what it has written outside its transaction.
     limits: { partialRequests: Infinity },
     sinks: {

@@ -133,7 +133,12 @@ async function runBaseline({ hide }: Module, runs: ServiceRuns) {
   // Client libraries read the clock themselves, so a run cannot tell whether the user's code depends on it.
   const ofClients = withViews(points).map(point => ({ ...point, ofClient: { readsClock: true } }))
   const hasCommits = traffic?.account.asksToCommit === true
-  return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded, errors: [...errorsWithoutFaults.values()], hasCommits }
+  return {
+    survey: { points: ofClients, commitsByTimer },
+    works: hasSucceeded,
+    errors: [...errorsWithoutFaults.values()],
+    hasCommits,
+  }
 }
 
 /** The baseline of the other input has no operations. A name in the second survey ends with its source. */

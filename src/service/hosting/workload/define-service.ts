@@ -96,7 +96,12 @@ export const DEFINED_SERVICES = new WeakMap<Workload, { readonly file: string; r
  * @param folder the folder to which the paths of the definition are relative
  * @param file the file with the definition, if it has one
  */
-export function serviceIn(folder: string, options: ServiceOptions, file?: string, origin: Pick<ResolvedService, 'isWithoutConfig'> = {}): ServiceWorkload {
+export function serviceIn(
+  folder: string,
+  options: ServiceOptions,
+  file?: string,
+  origin: Pick<ResolvedService, 'isWithoutConfig'> = {},
+): ServiceWorkload {
   const sampled = withSamples(checkedOptions(options), folder)
   const given = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)

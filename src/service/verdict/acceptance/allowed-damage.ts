@@ -58,7 +58,10 @@ export async function compareDeadLetters(
   const unnamed = dead.find(
     ({ id, mayBeFiltered, follows, entity }) => rejected.has(id) && (mayBeFiltered ?? follows ?? entity) === undefined,
   )
-  return { avoidable: dead.flatMap(({ id }) => (rejected.has(id) ? [] : id)), unnamed: isAsDefined ? unnamed?.id : undefined }
+  return {
+    avoidable: dead.flatMap(({ id }) => (rejected.has(id) ? [] : id)),
+    unnamed: isAsDefined ? unnamed?.id : undefined,
+  }
 }
 
 /**

@@ -56,7 +56,9 @@ it('a token holds its experiments, and is rejected if it is truncated', () => {
 
 describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   const service = (mistake: string): string[] =>
-    `--feed orders --writes copies --allow handled-twice --instances 1 --env MISTAKE=${mistake} --`.split(' ').concat(COPIER)
+    `--feed orders --writes copies --allow handled-twice --instances 1 --env MISTAKE=${mistake} --`
+      .split(' ')
+      .concat(COPIER)
   const run = async (folder: string, ...args: readonly string[]) => {
     const { code, stdout, stderr } = await trial(
       folder,
