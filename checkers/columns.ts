@@ -18,18 +18,9 @@ export function grown<C extends NumberArray>(column: C, factor = GROWTH): C {
 
 /** Signed 32-bit integers, each in one, two or four bytes. The column widens when a number does not fit. */
 export class NarrowColumn {
-  data: Uint8Array | Uint16Array | Int32Array
+  data: Uint8Array | Uint16Array | Int32Array = new Uint8Array(32)
   /** The largest number that fits. Compared as unsigned, so that a negative number needs four bytes. */
-  private most: number
-
-  /**
-   * `bytes`: the initial width of each number. Widening makes the engine compile the calling code again, so begin with
-   * the usual width.
-   */
-  constructor(bytes: 1 | 2) {
-    this.data = bytes === 1 ? new Uint8Array(32) : new Uint16Array(32)
-    this.most = bytes === 1 ? 0xff : 0xffff
-  }
+  private most = 0xff
 
   set(place: number, value: number): void {
     if (value >>> 0 > this.most) this.widen(value)

@@ -16,9 +16,9 @@ import { writeCase } from './measure-case.ts'
 import { type NamedHistory, porcupineHistories, readHistory } from './porcupine-histories.ts'
 import { askPorcupine, porcupineFolder, type TimedVerdict } from './porcupine.ts'
 
-/** V8 still compiles during the tenth check of a short history, so we go on. Porcupine's times no longer change. */
-const OUR_CHECKS = 100
-const THEIR_CHECKS = 10
+const CHECKS = 10
+/** The last checks of a process count as warm. */
+const WARM_CHECKS = 5
 
 export interface Comparison {
   readonly limitSeconds: number
@@ -59,16 +59,15 @@ function timesOf({ name, expect }: NamedHistory, checker: string, processes: Pro
   if (other !== undefined) throw new Error(`${name} is ${expect}, and ${checker} said ${other.verdict}`)
   return {
     cold: median(processes.map(checks => checks[0]!)),
-    'checks 6 to 10': median(processes.flatMap(checks => checks.slice(5, 10))),
-    warm: median(processes.flatMap(checks => checks.slice(-5))),
+    warm: median(processes.flatMap(checks => checks.slice(-WARM_CHECKS))),
   }
 }
 
 function compare(one: NamedHistory, repeats: number, comparison: Comparison) {
   const turns = Array.from({ length: repeats }, () => ({
-    ours: askOurs(one, OUR_CHECKS, comparison),
-    theirs: askTheirs(one, THEIR_CHECKS, comparison),
-    explained: askOurs(one, OUR_CHECKS, comparison, '--explain'),
+    ours: askOurs(one, CHECKS, comparison),
+    theirs: askTheirs(one, CHECKS, comparison),
+    explained: askOurs(one, CHECKS, comparison, '--explain'),
   }))
   const of = (side: keyof (typeof turns)[number]): Processes => turns.map(turn => turn[side])
   return {
@@ -80,7 +79,7 @@ function compare(one: NamedHistory, repeats: number, comparison: Comparison) {
 }
 
 function rowsOf(title: string, all: readonly ReturnType<typeof compare>[]): string[][] {
-  return (['cold', 'checks 6 to 10', 'warm'] as const).map(state => {
+  return (['cold', 'warm'] as const).map(state => {
     const [ours, explained, theirs] = (['ours', 'explained', 'theirs'] as const).map(side =>
       sumOf(all.map(one => one[side][state])),
     )
@@ -93,7 +92,7 @@ function rowsOf(title: string, all: readonly ReturnType<typeof compare>[]): stri
   })
 }
 
-/** For Porcupine's own histories: the first check of a process, which is cold, and the last five, which are warm. */
+/** For Porcupine's own histories: the first check of a process, which is cold, and the sixth to tenth, which are warm. */
 export function printSideBySide(repeats: number, comparison: Comparison): void {
   const all = porcupineHistories(porcupineFolder()).map(one => compare(one, repeats, comparison))
   const ofKind = (kind: NamedHistory['kind']) => all.filter(one => one.kind === kind)

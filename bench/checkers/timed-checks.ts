@@ -4,16 +4,12 @@ import {
   checkLinearizability,
   type LinearizabilityOptions,
 } from '../../checkers/linearizability/check-linearizability.ts'
-import { processorSeconds, sumOf } from '../detect/processor-time.ts'
+import { processorSeconds } from '../detect/processor-time.ts'
 import { readHistory } from './porcupine-histories.ts'
 import type { TimedVerdict } from './porcupine.ts'
 
 /** V8 goes on compiling the parser in other threads, which must not count as time of the check. */
 const PAUSE_MS = 100
-
-/** After so many checks and so much time, the code is compiled, and more checks only take time. */
-const ENOUGH_CHECKS = 10
-const ENOUGH_MS = 500
 
 interface Timing {
   readonly checks: number
@@ -33,7 +29,6 @@ export async function timedChecks(path: string, options: LinearizabilityOptions,
     const result = checkLinearizability(history, { ...options, deadline })
     if (timing.explain) void [result.witness(), result.counterexamples]
     timed.push({ verdict: result.verdict, cpuMs: 1000 * (processorSeconds() - from) })
-    if (timed.length >= ENOUGH_CHECKS && sumOf(timed.map(({ cpuMs }) => cpuMs)) > ENOUGH_MS) break
   }
   return timed
 }

@@ -1,11 +1,11 @@
 /**
- * Turns the inputs and outputs of a model into integers while a history is read, so that only typed arrays are kept.
- * Equal codes mean equal values for the function that they belong to. A model has its own encoding if its monitor
- * computes with the codes (offsets, lists of values).
+ * The arguments and results of a history are turned into integers while it is read, so that only typed arrays are kept.
+ * Usually `ValueCodes` numbers them. A model has an encoding of its own if its monitor computes with the codes (offsets,
+ * lists of values). Equal codes mean equal values for the function that they belong to.
  */
 import type { Json } from '../../src/history/operation.ts'
 import { grown } from '../columns.ts'
-import { ValueCodes } from './value-codes.ts'
+import type { ValueCodes } from './value-codes.ts'
 
 export interface Encoding {
   input(f: number, value: Json): number
@@ -13,35 +13,6 @@ export interface Encoding {
   inputValue(f: number, code: number): Json
   outputValue(f: number, input: number, code: number): Json
   readonly codes: ValueCodes
-}
-
-/**
- * Numbers values in the order in which they appear. Functions in `asksNothing` have no argument (such as `read`), so
- * all their inputs get 0, the code of null.
- */
-export class PlainEncoding implements Encoding {
-  readonly codes = new ValueCodes()
-  private readonly asksNothing: readonly boolean[]
-
-  constructor(functions: readonly string[] = [], asksNothing: readonly string[] = []) {
-    this.asksNothing = functions.map(f => asksNothing.includes(f))
-  }
-
-  input(f: number, value: Json): number {
-    return this.asksNothing[f] === true ? 0 : this.codes.code(value)
-  }
-
-  output(_f: number, _input: number, value: Json): number {
-    return this.codes.code(value)
-  }
-
-  inputValue(_f: number, code: number): Json {
-    return this.codes.value(code)
-  }
-
-  outputValue(_f: number, _input: number, code: number): Json {
-    return this.codes.value(code)
-  }
 }
 
 /**

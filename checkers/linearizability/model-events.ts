@@ -45,6 +45,7 @@ export function withEvents(model: Model): Model {
     changes: (call: Call) => isEvent(call) || (model.changes?.(call) ?? true),
     describe: (call: Call, output: Output) => (isEvent(call) ? textOf(call) : describeCall(model, call, output)),
     // A copy of a built-in model has these, but they know nothing of events.
+    withoutArgument: undefined,
     encoding: undefined,
     neededWrites: undefined,
     monitor: undefined,

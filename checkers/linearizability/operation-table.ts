@@ -8,7 +8,7 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
 import { EventIndices, grown, NarrowColumn } from '../columns.ts'
-import { type Encoding, PlainEncoding } from './encoding.ts'
+import type { Encoding } from './encoding.ts'
 import { type Call, canonicalText, type Model, type Output } from './model.ts'
 import type { ShippedModel } from './shipped-model.ts'
 import { ValueCodes } from './value-codes.ts'
@@ -21,12 +21,18 @@ export const NEVER = 0x7fffffff
 const DROPPED = -1
 /** New place of a row that `arrange` removes. */
 const NOWHERE = -1
+/** In `open`: the process has no open operation. */
+const NO_ROW = -1
 /** In `output`: the result is unknown. */
 export const UNKNOWN = -0x80000000
 
+type RecordedEvent = Pick<Operation, 'index' | 'process' | 'type'>
+
 export class OperationTable {
   readonly model: Model
-  readonly encoding: Encoding
+  /** Codes of the arguments and results, which the model may extend by an encoding. */
+  readonly codes: ValueCodes
+  readonly encoding: Encoding | undefined
   /** Codes of the keys by which the history is split. A history that is not split has one key. */
   readonly keys = new ValueCodes()
   /** Number of rows, and of all invocations and completions. */
@@ -36,13 +42,13 @@ export class OperationTable {
    * The columns, by row: codes of function, key, argument and result, and the places of call and return in the history.
    */
   f = new Uint8Array(32)
-  readonly key = new NarrowColumn(1)
+  readonly key = new NarrowColumn()
   input = new Int32Array(32)
   output = new Int32Array(32)
   calls = new Int32Array(32)
   returns = new Int32Array(32)
   /** The process; for a number that is negative or above 2^31 - 1: -1 - its place in `oddProcesses`. */
-  private readonly process = new NarrowColumn(2)
+  private process = new Int32Array(32)
   private readonly oddProcesses: number[] = []
   /** Completed operations in the order of their returns. */
   returned = new Int32Array(32)
@@ -57,8 +63,9 @@ export class OperationTable {
   /** The largest `index` of all operations. */
   largestIndex = 0
   private readonly functions = new Map<string, number>()
-  /** By function: whether the model ignores its result. */
-  private readonly ignored: readonly boolean[]
+  /** By function: whether the model ignores its argument, and its result. */
+  private readonly ignoresInput: readonly boolean[]
+  private readonly ignoresOutput: readonly boolean[]
   /** Each input is the pair of a client and its argument. */
   private readonly hasClients: boolean
   /** The functions that clients may call. */
@@ -69,39 +76,60 @@ export class OperationTable {
   private readonly isSplit: boolean
   private readonly refuses: ShippedModel['refuses']
   /**
-   * By process: the row of its open operation plus one, or 0. Large process numbers are in the map. The array starts
-   * small, so that it has grown before the JavaScript engine compiles the code.
+   * By process: the row of its open operation, or NO_ROW. The JavaScript engine keeps a sparse array as a hash table,
+   * so a large process number does not need much memory.
    */
-  private openSmall = new Int32Array(4)
-  private readonly openLarge = new Map<number, number>()
+  private readonly open: number[] = []
 
   constructor(given: ShippedModel, independent: boolean) {
     this.hasClients = usesEvents(given)
     const model: ShippedModel = this.hasClients ? withEvents(given) : given
     this.model = model
     this.known = given.functions
-    this.ignored = model.functions.map(f => model.results?.[f]?.isIgnored === true)
+    this.ignoresInput = model.functions.map(f => model.withoutArgument?.includes(f) === true)
+    this.ignoresOutput = model.functions.map(f => model.results?.[f]?.isIgnored === true)
     this.independent = independent
     this.partition = model.partition?.bind(model)
     this.isSplit = independent || this.partition !== undefined
     this.refuses = model.refuses
-    this.encoding = model.encoding?.() ?? new PlainEncoding()
+    this.encoding = model.encoding?.()
+    this.codes = this.encoding?.codes ?? new ValueCodes()
     model.functions.forEach((f, code) => this.functions.set(f, code))
     if (model.functions.length > 255) throw new TrialError('usage', `Model ${model.name} has more than 255 functions.`)
   }
 
-  /** @param client only for a model that uses events */
+  /**
+   * Calls and completions share this method and `record`. The JavaScript engine compiles a function after some hundred
+   * calls, so it compiles these two sooner than one for each type of event, and with less work.
+   * @param client only for a model that uses events
+   */
   add(operation: Operation, client?: string): void {
-    const { process } = operation
+    const { process, type } = operation
     if (process === 'nemesis') return
-    if (operation.type === 'invoke') this.invoke(operation, process, client)
-    else this.complete(operation, process, this.events++)
+    const open = this.open[process] ?? NO_ROW
+    if (type === 'invoke') {
+      const f = this.functions.get(operation.f)
+      if (open !== NO_ROW || f === undefined) throw this.misplaced(operation, open)
+      const key = this.isSplit ? this.keyOf(operation) : null
+      const value = this.independent ? this.tuple(operation)[1] : operation.value
+      const refusal = this.refuses?.({ f: operation.f, value })
+      if (refusal !== undefined) throw refused(operation, refusal, value)
+      const row = (this.open[process] = this.count)
+      this.record(operation, row, client === undefined ? value : [client, value], f, key)
+    } else {
+      if (open === NO_ROW || this.model.functions[this.f[open]!] !== operation.f) throw this.misplaced(operation, open)
+      this.open[process] = NO_ROW
+      const hasResult = type === 'ok' && !this.ignoresOutput[this.f[open]!]
+      this.record(operation, open, !hasResult ? null : this.independent ? this.tuple(operation)[1] : operation.value)
+    }
   }
 
   /** Adds one of `ModelEvents`. With `ok` it happens at once, and with `info` at any later time, or never. */
   addEvent(index: number, key: Json, { f, value, client }: Call, type: 'ok' | 'info'): void {
-    const row = this.addRow(index, EVENT_PROCESS, this.functions.get(f)!, key, [client ?? null, value])
-    if (type === 'ok') this.setResult(row, this.events++, null)
+    const row = this.count
+    const call = { index, process: EVENT_PROCESS, type: 'invoke' } as const
+    this.record(call, row, [client ?? null, value], this.functions.get(f)!, key)
+    if (type === 'ok') this.record({ ...call, type }, row, null)
   }
 
   keyOf(invocation: Operation): Json {
@@ -111,7 +139,8 @@ export class OperationTable {
 
   callOf(row: number): Call {
     const f = this.model.functions[this.f[row]!]!
-    const input = this.encoding.inputValue(this.f[row]!, this.input[row]!)
+    const code = this.input[row]!
+    const input = this.encoding === undefined ? this.codes.value(code) : this.encoding.inputValue(this.f[row]!, code)
     if (!this.hasClients) return { f, value: input }
     const [client, value] = input as readonly [string | null, Json]
     return { f, value, ...(client !== null && { client }) }
@@ -119,7 +148,10 @@ export class OperationTable {
 
   outputOf(row: number): Output {
     const code = this.output[row]!
-    return code === UNKNOWN ? undefined : this.encoding.outputValue(this.f[row]!, this.input[row]!, code)
+    if (code === UNKNOWN) return undefined
+    return this.encoding === undefined
+      ? this.codes.value(code)
+      : this.encoding.outputValue(this.f[row]!, this.input[row]!, code)
   }
 
   /** `index` of the invocation. */
@@ -128,7 +160,7 @@ export class OperationTable {
   }
 
   processOf(row: number): number {
-    const process = this.process.data[row]!
+    const process = this.process[row]!
     return process < 0 ? this.oddProcesses[-1 - process]! : process
   }
 
@@ -184,25 +216,22 @@ export class OperationTable {
     this.count -= this.dropped
     this.dropped = 0
     // Each column moves into the memory of the column before it.
-    for (const name of ['input', 'output', 'calls', 'returns'] as const) {
+    for (const name of ['input', 'output', 'calls', 'returns', 'process'] as const) {
       const column = this[name]
       spread(column, place, free)
       this[name] = free
       free = column
     }
-    for (const column of [this.f, this.process.data]) {
-      const moved = new (column.constructor as Uint8ArrayConstructor)(free.buffer, 0, this.count)
-      spread(column, place, moved)
-      column.set(moved)
-    }
+    const moved = new Uint8Array(free.buffer, 0, this.count)
+    spread(this.f, place, moved)
+    this.f.set(moved)
     this.spare.push(place, free)
     return starts
   }
 
   /** With one key, the rows keep their order, so they can move up in place. */
   private closeGaps(): void {
-    const { f, input, output, calls, returns, returned, count } = this
-    const process = this.process.data
+    const { f, input, output, calls, returns, process, returned, count } = this
     const place = new Int32Array(count)
     let kept = 0
     for (let row = 0; row < count; row++) {
@@ -225,115 +254,59 @@ export class OperationTable {
     return this.model.changes === undefined || this.model.changes(this.callOf(row))
   }
 
-  private invoke(operation: Operation, process: number, client: string | undefined): void {
-    if (this.openOf(process) !== 0)
-      throw this.wrong(
-        operation,
-        `process ${process} invokes ${operation.f} while its last operation is still open`,
-        'A process runs one operation at a time.',
-      )
-    const f = this.functions.get(operation.f)
-    if (f === undefined)
-      throw this.wrong(
-        operation,
-        `the model ${this.model.name} has no operation '${operation.f}'`,
-        `It has: ${this.known.join(', ')}.`,
-      )
-    const key = this.isSplit ? this.keyOf(operation) : null
-    const value = this.independent ? this.tuple(operation)[1] : operation.value
-    const refusal = this.refuses?.({ f: operation.f, value })
-    if (refusal !== undefined)
-      throw this.wrong(operation, `${operation.f} ${refusal}, not ${canonicalText(value).slice(0, 40)}`)
-    const input = client === undefined ? value : [client, value]
-    this.setOpen(process, this.addRow(operation.index, process, f, key, input) + 1)
-  }
-
-  private addRow(index: number, process: number, f: number, key: Json, value: Json): number {
+  /** Stores an event with its argument or result. Only a call, which begins the next row, needs `f` and `key`. */
+  private record(event: RecordedEvent, row: number, value: Json, f = 0, key: Json = null): void {
+    const { type } = event
     const at = this.events++
-    const row = this.count++
-    if (row === this.calls.length) this.grow()
-    this.indices.add(at, index)
-    if (index > this.largestIndex) this.largestIndex = index
-    this.f[row] = f
-    if (this.isSplit) this.key.set(row, this.keys.code(key))
-    this.input[row] = this.encoding.input(f, value)
-    this.output[row] = UNKNOWN
-    this.calls[row] = at
-    this.returns[row] = NEVER
-    this.process.set(row, process >= 0 && process <= 0x7fffffff ? process : -this.oddProcesses.push(process))
-    return row
-  }
-
-  private complete(operation: Operation, process: number, at: number): void {
-    const row = this.openOf(process) - 1
-    if (row < 0)
-      throw this.wrong(
-        operation,
-        `process ${process} completes ${operation.f} that it never invoked`,
-        'Every ok, fail or info follows an invoke of the same process; after info, a process has no more ' +
-          'operations.',
-      )
-    const f = this.f[row]!
-    if (this.model.functions[f] !== operation.f)
-      throw this.wrong(
-        operation,
-        `process ${process} completes ${operation.f}, but it had invoked ${this.model.functions[f]}`,
-      )
-    this.setOpen(process, 0)
-    if (operation.type === 'info') return
-    if (operation.type === 'fail') {
+    if (type === 'invoke') {
+      const { index } = event
+      const process = event.process as number
+      if (this.count++ === this.calls.length) this.grow()
+      this.indices.add(at, index)
+      if (index > this.largestIndex) this.largestIndex = index
+      this.f[row] = f
+      if (this.isSplit) this.key.set(row, this.keys.code(key))
+      this.input[row] = this.ignoresInput[f] ? 0 : (this.encoding?.input(f, value) ?? this.codes.code(value))
+      this.output[row] = UNKNOWN
+      this.calls[row] = at
+      this.returns[row] = NEVER
+      this.process[row] = process >= 0 && process <= 0x7fffffff ? process : -this.oddProcesses.push(process)
+    } else if (type === 'ok') {
+      this.output[row] = this.encoding?.output(this.f[row]!, this.input[row]!, value) ?? this.codes.code(value)
+      this.returns[row] = at
+      if (this.returnedCount === this.returned.length) this.returned = grown(this.returned)
+      this.returned[this.returnedCount++] = row
+    } else if (type === 'fail') {
       this.returns[row] = DROPPED
       this.dropped++
-      return
     }
-    if (this.ignored[f]) this.setResult(row, at, null)
-    else this.setResult(row, at, this.independent ? this.tuple(operation)[1] : operation.value)
   }
 
-  private setResult(row: number, at: number, value: Json): void {
-    this.output[row] = this.encoding.output(this.f[row]!, this.input[row]!, value)
-    this.returns[row] = at
-    if (this.returnedCount === this.returned.length) this.returned = grown(this.returned)
-    this.returned[this.returnedCount++] = row
+  /** For an event that does not fit the model, or the row that its process has open. */
+  private misplaced(operation: Operation, open: number): TrialError {
+    const { process, type, f } = operation
+    if (type === 'invoke')
+      return open === NO_ROW
+        ? wrong(operation, `the model ${this.model.name} has no operation '${f}'`, `It has: ${this.known.join(', ')}.`)
+        : wrong(
+            operation,
+            `process ${process} invokes ${f} while its last operation is still open`,
+            'A process runs one operation at a time.',
+          )
+    return open === NO_ROW
+      ? wrong(
+          operation,
+          `process ${process} completes ${f} that it never invoked`,
+          'Every ok, fail or info follows an invoke of the same process; after info, a process has no more operations.',
+        )
+      : wrong(operation, `process ${process} completes ${f}, but it had invoked ${this.model.functions[this.f[open]!]}`)
   }
 
   private tuple(operation: Operation): readonly [Json, Json] {
     const { value } = operation
     if (!Array.isArray(value) || value.length !== 2)
-      throw this.wrong(operation, `${operation.f} has no [key value] tuple`, TUPLES_HINT)
+      throw wrong(operation, `${operation.f} has no [key value] tuple`, TUPLES_HINT)
     return value as unknown as readonly [Json, Json]
-  }
-
-  private openOf(process: number): number {
-    return process >= 0 && process < this.openSmall.length
-      ? this.openSmall[process]!
-      : (this.openLarge.get(process) ?? 0)
-  }
-
-  private setOpen(process: number, row: number): void {
-    if (process >= 0 && process < this.openSmall.length) this.openSmall[process] = row
-    else this.setOpenBeyond(process, row)
-  }
-
-  private setOpenBeyond(process: number, row: number): void {
-    const { openSmall } = this
-    // The array grows only while the process numbers are dense, so that one large number does not need much memory.
-    if (process >= openSmall.length && process < 4 * this.count + 256 && Number.isInteger(process)) {
-      this.openSmall = new Int32Array(Math.max(process + 1, openSmall.length * 2))
-      this.openSmall.set(openSmall)
-      for (const [other, open] of this.openLarge) {
-        if (other < 0 || other >= this.openSmall.length) continue
-        this.openSmall[other] = open
-        this.openLarge.delete(other)
-      }
-    }
-    if (process >= 0 && process < this.openSmall.length) this.openSmall[process] = row
-    else if (row === 0) this.openLarge.delete(process)
-    else this.openLarge.set(process, row)
-  }
-
-  private wrong(operation: Operation, what: string, hint?: string): TrialError {
-    return new TrialError('input', `Operation ${operation.index}: ${what}.`, hint)
   }
 
   private grow(): void {
@@ -342,7 +315,16 @@ export class OperationTable {
     this.output = grown(this.output)
     this.calls = grown(this.calls)
     this.returns = grown(this.returns)
+    this.process = grown(this.process)
   }
+}
+
+function wrong(operation: Operation, what: string, hint?: string): TrialError {
+  return new TrialError('input', `Operation ${operation.index}: ${what}.`, hint)
+}
+
+function refused(operation: Operation, refusal: string, value: Json): TrialError {
+  return wrong(operation, `${operation.f} ${refusal}, not ${canonicalText(value).slice(0, 40)}`)
 }
 
 // The passes of `arrange`. Each is a separate function: the JavaScript engine compiles a small loop early, and keeps
@@ -369,6 +351,6 @@ function spreadReturned(
   for (let i = 0; i < returnedCount; i++) into[ends[key[returned[i]!]!]!++] = place[returned[i]!]!
 }
 
-function spread<C extends Uint8Array | Uint16Array | Int32Array>(column: C, place: Int32Array, into: C): void {
+function spread<C extends Uint8Array | Int32Array>(column: C, place: Int32Array, into: C): void {
   for (let row = 0; row < place.length; row++) if (place[row] !== NOWHERE) into[place[row]!] = column[row]!
 }

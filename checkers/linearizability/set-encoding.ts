@@ -3,32 +3,24 @@
  * is a list of these numbers.
  */
 import type { Json } from '../../src/history/operation.ts'
-import { type Encoding, ListPool, PlainEncoding } from './encoding.ts'
-import type { ValueCodes } from './value-codes.ts'
+import { type Encoding, ListPool } from './encoding.ts'
+import { ValueCodes } from './value-codes.ts'
 
-/** Places of these functions in the list that `models/set.ts` passes to the constructor. */
+/** Places of these functions in `functions` of `models/set.ts`. */
 export const ADD = 0
 export const READ = 1
 
 export class SetEncoding implements Encoding {
   readonly lists = new ListPool()
-  private readonly plain: PlainEncoding
+  readonly codes = new ValueCodes()
 
-  constructor(functions: readonly string[]) {
-    this.plain = new PlainEncoding(functions, ['read'])
-  }
-
-  get codes(): ValueCodes {
-    return this.plain.codes
-  }
-
-  input(f: number, value: Json): number {
-    return this.plain.input(f, value)
+  input(_f: number, value: Json): number {
+    return this.codes.code(value)
   }
 
   /** For a read: the place of its list in `lists` (null: an empty list), or a negative code if it returned no list. */
-  output(f: number, input: number, value: Json): number {
-    if (f !== READ) return this.plain.output(f, input, value)
+  output(f: number, _input: number, value: Json): number {
+    if (f !== READ) return this.codes.code(value)
     if (!Array.isArray(value)) return value === null ? this.lists.begin(0) : -1 - this.codes.code(value)
     const at = this.lists.begin(value.length)
     const { data } = this.lists
@@ -36,12 +28,12 @@ export class SetEncoding implements Encoding {
     return at
   }
 
-  inputValue(f: number, code: number): Json {
-    return this.plain.inputValue(f, code)
+  inputValue(_f: number, code: number): Json {
+    return this.codes.value(code)
   }
 
-  outputValue(f: number, input: number, code: number): Json {
-    if (f !== READ) return this.plain.outputValue(f, input, code)
+  outputValue(f: number, _input: number, code: number): Json {
+    if (f !== READ) return this.codes.value(code)
     if (code < 0) return this.codes.value(-1 - code)
     const { data } = this.lists
     return Array.from(data.subarray(code + 1, code + 1 + data[code]!), element => this.codes.value(element))

@@ -12,6 +12,8 @@ export interface ShippedModel<State = any> extends Model<State> {
   /** Reads that change the state, because they reveal a change that no client has asked for. */
   readonly revealingReads?: readonly string[]
   readonly results?: ResultTypes
+  /** Functions such as `read`. Whatever value their calls have counts as null. */
+  readonly withoutArgument?: readonly string[]
   readonly encoding?: () => Encoding
   /** What is wrong with a call that no history of this model can contain, or undefined. */
   readonly refuses?: (call: Call) => string | undefined

@@ -26,17 +26,15 @@ describe('columns', () => {
   })
 
   it('of numbers are as wide as the widest needs, and keep what was there', () => {
-    for (const [begin, most, bytes] of [
-      [1, 255, 1],
-      [1, 256, 2],
-      [1, 65_536, 4],
-      [2, 0, 2],
-      [2, 65_535, 2],
-      [2, 65_536, 4],
-      [2, -1, 4],
-      [1, -0x7fffffff, 4],
+    for (const [most, bytes] of [
+      [255, 1],
+      [256, 2],
+      [65_535, 2],
+      [65_536, 4],
+      [-1, 4],
+      [-0x7fffffff, 4],
     ] as const) {
-      const column = new NarrowColumn(begin)
+      const column = new NarrowColumn()
       const numbers = Array.from({ length: 1_000 }, (_, i) => (i === 600 ? most : i % 200))
       numbers.forEach((number, place) => column.set(place, number))
       expect([column.data.BYTES_PER_ELEMENT, ...column.data.subarray(0, 1_000)], `${most}`).toEqual([bytes, ...numbers])

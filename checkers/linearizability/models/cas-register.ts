@@ -2,7 +2,6 @@
  * A register with compare-and-set: `cas [old new]` succeeds (ok) only if the value is `old`. As in Jepsen, a `cas` that
  * completes with `fail` did not happen, so it proves nothing about the value.
  */
-import { PlainEncoding } from '../encoding.ts'
 import { type Call, type Output, sameValue } from '../model.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import { neededWritesOf } from './needed-writes.ts'
@@ -30,7 +29,7 @@ export const casRegister: ShippedModel<Json> = {
   changes: ({ f }) => f !== 'read',
   leaves,
   neededWrites: neededWritesOf(needs, leaves),
-  encoding: () => new PlainEncoding(FUNCTIONS, ['read']),
+  withoutArgument: ['read'],
 }
 
 function needs({ f, value }: Call, output: Output): Json | undefined {

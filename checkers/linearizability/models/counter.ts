@@ -2,7 +2,6 @@
  * `add n`, `increment` and `decrement` (by one if n is absent), and `read`, which returns the exact sum. Starts at 0.
  * Whole numbers of any size; fractions are not allowed, because their sums depend on rounding.
  */
-import { PlainEncoding } from '../encoding.ts'
 import { counterMonitor } from '../monitors/counter-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import { neededAdditions } from './needed-additions.ts'
@@ -37,7 +36,7 @@ export const counter: ShippedModel<Amount> = {
   hash: state => (typeof state === 'number' ? state : String(state)),
   describeState: String,
   refuses: ({ f, value }) => (f === 'read' || deltaOf(f, value) !== undefined ? undefined : 'needs a whole number'),
-  encoding: () => new PlainEncoding(FUNCTIONS, ['read']),
+  withoutArgument: ['read'],
   monitor: (partition, until) => counterMonitor(partition, until, deltaOf),
 }
 

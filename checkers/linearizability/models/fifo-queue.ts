@@ -1,5 +1,4 @@
 /** `enqueue v`; `dequeue` returns the oldest element, or null if the queue is empty. */
-import { PlainEncoding } from '../encoding.ts'
 import { type Call, canonicalText, type Output } from '../model.ts'
 import { queueMonitor } from '../monitors/queue-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
@@ -25,7 +24,7 @@ export const fifoQueue: ShippedModel<readonly string[]> = {
   element: elementOfQueue,
   hash: state => state.join(' '),
   describeState: describeElements,
-  encoding: () => new PlainEncoding(FUNCTIONS, ['dequeue']),
+  withoutArgument: ['dequeue'],
   // `true`: elements must come out in the order in which they went in.
   monitor: (partition, until) => queueMonitor(partition, until, true),
 }

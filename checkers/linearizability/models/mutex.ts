@@ -2,7 +2,6 @@
  * A lock: `acquire` only when it is free, `release` only when it is held. As in Knossos, any process may release it.
  */
 import type { ShippedModel } from '../shipped-model.ts'
-import { PlainEncoding } from '../encoding.ts'
 import { LOCK_RESULTS } from '../../result-types.ts'
 
 const FUNCTIONS = ['acquire', 'release']
@@ -17,5 +16,5 @@ export const mutex: ShippedModel<boolean> = {
   changes: () => true,
   leaves: ({ f }) => f === 'acquire',
   describeState: held => (held ? 'held' : 'free'),
-  encoding: () => new PlainEncoding(FUNCTIONS, FUNCTIONS),
+  withoutArgument: FUNCTIONS,
 }

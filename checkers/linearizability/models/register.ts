@@ -1,5 +1,4 @@
 /** The model of a register: `read` returns the last written value, or null before any write. */
-import { PlainEncoding } from '../encoding.ts'
 import { type Call, type Output, sameValue } from '../model.ts'
 import { registerMonitor } from '../monitors/register-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
@@ -24,7 +23,7 @@ export function registerNamed(name: string, describes: string, read: string, wri
     changes: ({ f }) => f === write,
     leaves,
     neededWrites: neededWritesOf(({ f }, output) => (f === write ? undefined : output), leaves),
-    encoding: () => new PlainEncoding(functions, [read]),
+    withoutArgument: [read],
     monitor: registerMonitor,
     stateAfter(table, order) {
       const last = order.findLast(row => table.callOf(row).f === write)

@@ -37,7 +37,8 @@ export const set: ShippedModel<readonly string[]> = {
   hash: state => state.join(' '),
   describeState: state =>
     `{${state.slice(0, 20).join(' ')}${state.length > 20 ? ` ... ${state.length} elements` : ''}}`,
-  encoding: () => new SetEncoding(FUNCTIONS),
+  withoutArgument: ['read'],
+  encoding: () => new SetEncoding(),
   monitor: setMonitor,
   runInPlace() {
     const inside = new Set<string>()

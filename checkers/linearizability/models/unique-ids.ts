@@ -1,5 +1,4 @@
 /** `generate` returns an id that it has never returned before. */
-import { PlainEncoding } from '../encoding.ts'
 import { canonicalText } from '../model.ts'
 import { uniqueIdsMonitor } from '../monitors/unique-ids-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
@@ -21,7 +20,7 @@ export const uniqueIds: ShippedModel<ReadonlySet<string>> = {
   },
   hash: state => [...state].sort().join(' '),
   describeState: state => `${state.size} ids generated`,
-  encoding: () => new PlainEncoding(FUNCTIONS, FUNCTIONS),
+  withoutArgument: FUNCTIONS,
   monitor: uniqueIdsMonitor,
   runInPlace() {
     const ids = new Set<string>()

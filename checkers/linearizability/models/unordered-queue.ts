@@ -1,5 +1,4 @@
 /** `enqueue v`; `dequeue` returns any element of the queue, or null if it is empty. */
-import { PlainEncoding } from '../encoding.ts'
 import { canonicalText } from '../model.ts'
 import { queueMonitor } from '../monitors/queue-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
@@ -31,7 +30,7 @@ export const unorderedQueue: ShippedModel<readonly string[]> = {
   element: elementOfQueue,
   hash: state => state.join(' '),
   describeState: describeElements,
-  encoding: () => new PlainEncoding(FUNCTIONS, ['dequeue']),
+  withoutArgument: ['dequeue'],
   // `false`: elements may come out in any order.
   monitor: (partition, until) => queueMonitor(partition, until, false),
 }

@@ -340,7 +340,7 @@ class Sweep {
 function scratchOf(table: OperationTable): Scratch {
   let scratch = kept.get(table)
   if (scratch === undefined) {
-    const values = table.encoding.codes.size
+    const values = table.codes.size
     scratch = {
       writer: new Int32Array(values).fill(-1),
       place: table.column(),

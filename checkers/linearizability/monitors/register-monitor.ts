@@ -313,7 +313,7 @@ const kept = new WeakMap<OperationTable, Scratch>()
 function scratchOf(table: OperationTable): Scratch {
   let scratch = kept.get(table)
   if (scratch === undefined) {
-    const column = (): Int32Array => new Int32Array(table.encoding.codes.size)
+    const column = (): Int32Array => new Int32Array(table.codes.size)
     scratch = {
       writer: column().fill(-1),
       rank: column(),

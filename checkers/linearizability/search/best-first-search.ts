@@ -100,7 +100,7 @@ export class BestFirstSearch {
       const next = frontier.peek()
       // Before an optional write is used up, the earlier positions get one pass to do without it.
       if (next === NONE || (frontier.isFirstPass && configurations.data[next + STAGE] === TRY_OPTIONAL))
-        frontier.moveOn()
+        work.spent += frontier.moveOn()
       else {
         frontier.take()
         this.expand(next)
@@ -159,7 +159,7 @@ export class BestFirstSearch {
     if (stage === TRY_TARGET && this.problem.isWrite[target] === 1 && this.tryWrite(one, target))
       return this.postpone(one, TRY_OPEN, COST_OF_EARLY_WRITE)
     if (this.guess?.isLazy !== true) this.tryOpen(one, p, target)
-    if (this.problem.kinds.length > 1) this.postpone(one, TRY_OPTIONAL, COST_OF_OPTIONAL)
+    if (p >= this.problem.optionalFrom) this.postpone(one, TRY_OPTIONAL, COST_OF_OPTIONAL)
   }
 
   private postpone(one: number, stage: number, cost: number): void {

@@ -102,7 +102,7 @@ export class Configurations {
   private slotOf(one: number): number {
     const { data, slots } = this
     const end = PLACED + this.problem.writesEnd
-    let hash = mixed(mixed(0, data[one + POSITION]!), data[one + STATE]!)
+    let hash = Math.imul(data[one + POSITION]!, 0x85ebca6b) ^ Math.imul(data[one + STATE]!, 0xc2b2ae35)
     for (let field = PLACED; field < end; field++) hash = mixed(hash, data[one + field]!)
     const mask = slots.length - 1
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {

@@ -63,15 +63,23 @@ export class Frontier {
     this.quota--
   }
 
-  /** Goes to the next position, or begins the next pass. The frontier must not be empty. */
-  moveOn(): void {
-    if (this.position < this.furthest) this.position++
-    else {
+  /**
+   * Goes to the next position that has a configuration, or to the furthest. From there, it begins the next pass. The
+   * frontier must not be empty. Returns the number of positions that it has skipped.
+   */
+  moveOn(): number {
+    const { heaps, furthest } = this
+    let next = this.position + 1
+    if (next > furthest) {
       this.effort = Math.min(2 * this.effort, MAX_EFFORT)
-      while (this.heaps[this.earliest] === NONE) this.earliest++
-      this.position = Math.max(this.earliest, this.furthest - (this.effort >> 2))
+      while (heaps[this.earliest] === NONE) this.earliest++
+      next = Math.max(this.earliest, furthest - (this.effort >> 2))
     }
-    this.quota = MIN_QUOTA + ((this.effort / (this.furthest - this.position + 1)) | 0)
+    let position = next
+    while (position < furthest && heaps[position] === NONE) position++
+    this.position = position
+    this.quota = MIN_QUOTA + ((this.effort / (furthest - position + 1)) | 0)
+    return position - next
   }
 }
 

@@ -39,7 +39,9 @@ export function operationsBefore(
   const optional: number[] = []
   for (let row = first; row < end && calls[row]! < until; row++)
     if (returns[row]! >= until && transitions.isWrite[transitions.classOf(row)]) optional.push(row)
-  return { required, returns: required.map(row => returns[row]!), optional }
+  const places = new Int32Array(required.length)
+  for (let x = 0; x < places.length; x++) places[x] = returns[required[x]!]!
+  return { required, returns: places, optional }
 }
 
 /** Undefined if so many operations are open at once that their lists would not fit into the memory of a search. */
@@ -70,6 +72,8 @@ class Problem {
   readonly lists: Int32Array
   /** The first operation of each kind, and then the end of the last kind. */
   readonly kinds: number[] = []
+  /** No optional operation can be placed before this position. */
+  readonly optionalFrom: number
   /**
    * By operation: its bit in a set of placed operations. Operations that are never open together share a bit, so the
    * size of a set depends on the number of clients, and not on the length of the history.
@@ -99,10 +103,12 @@ class Problem {
     this.open = new Int32Array(listed)
     this.lists = new Int32Array(this.count + 2)
     this.addKinds(optional)
+    this.optionalFrom = from[this.count] ?? this.count
     this.classify()
-    this.listOpen()
-    this.writesEnd = this.assignBits(1, 0)
-    this.readsEnd = this.assignBits(0, this.writesEnd)
+    const used = this.listOpen()
+    this.writesEnd = (used[1]! + 31) >> 5
+    this.readsEnd = this.writesEnd + ((used[0]! + 31) >> 5)
+    for (let x = 0; x < this.count; x++) if (this.isWrite[x] === 0) this.bits[x]! += 32 * this.writesEnd
     for (let x = this.count; x < from.length; x++) this.bits[x] = 32 * this.readsEnd + x - this.count
     this.words = this.readsEnd + ((optional.length + 31) >> 5)
     this.bytes = 4 * listed + 32 * from.length
@@ -159,39 +165,33 @@ class Problem {
   private classify(): void {
     const { rows, classes, isWrite, transitions } = this
     for (let x = 0; x < rows.length; x++) {
-      classes[x] = transitions.classOf(rows[x]!)
+      // Not `classOf`: in a short history, compiling that function would take longer than all of its calls.
+      classes[x] = transitions.classes[rows[x]! - transitions.firstRow]!
       isWrite[x] = transitions.isWrite[classes[x]!] ? 1 : 0
     }
   }
 
-  /** A counting sort. `lists[p + 1]` is the start of list p at first, and has moved to its end when it is filled. */
-  private listOpen(): void {
-    const { count, from, lists, open } = this
-    for (let x = 0; x < count; x++) lists[from[x]! + 2]!++
-    for (let p = 0, called = 0; p < count; p++) {
-      called += lists[p + 2]!
-      // Of the operations that have been called, p have returned.
-      lists[p + 2] = lists[p + 1]! + called - p
-    }
-    for (let x = 0; x < count; x++) for (let p = from[x]!; p <= x; p++) open[lists[p + 1]!++] = x
-  }
-
   /**
-   * Gives each write, or each read, the first bit that is free while it is open. From the last return backwards, this
-   * needs no more bits than are open at once. Returns the end of their words.
+   * Fills `open`, `lists` and `bits`, from the last position backwards. The list at p has operation p, and those of the
+   * next list that have been called by then. The others free their bits, so no more are used than are open at once.
+   * @returns by `isWrite`: the number of bits. Reads and writes each count theirs from 0.
    */
-  private assignBits(ofWrites: 0 | 1, firstWord: number): number {
-    const { count, from, isWrite, bits } = this
-    /** By bit: the position from which on it is taken. */
-    const takenFrom: number[] = []
-    for (let x = count - 1; x >= 0; x--) {
-      if (isWrite[x] !== ofWrites) continue
-      let free = 0
-      while (free < takenFrom.length && takenFrom[free]! <= x) free++
-      takenFrom[free] = from[x]!
-      bits[x] = 32 * firstWord + free
+  private listOpen(): readonly number[] {
+    const { count, from, isWrite, lists, open, bits } = this
+    const free: number[][] = [[], []]
+    const used = [0, 0]
+    let at = (lists[count] = lists[count + 1] = open.length)
+    for (let p = count - 1; p >= 0; p--) {
+      for (let i = lists[p + 2]! - 1, first = at; i >= first; i--) {
+        const x = open[i]!
+        if (from[x]! <= p) open[--at] = x
+        else free[isWrite[x]!]!.push(bits[x]!)
+      }
+      open[--at] = p
+      lists[p] = at
+      bits[p] = free[isWrite[p]!]!.pop() ?? used[isWrite[p]!]!++
     }
-    return firstWord + ((takenFrom.length + 31) >> 5)
+    return used
   }
 }
 

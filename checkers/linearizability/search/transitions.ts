@@ -27,8 +27,8 @@ export class Transitions {
   readonly outputs: Output[] = []
   readonly isWrite: boolean[] = []
   /** By row, from the first row of the key. */
-  private readonly classes: Int32Array
-  private readonly firstRow: number
+  readonly classes: Int32Array
+  readonly firstRow: number
   private readonly branchings: (readonly number[])[] = []
   /** A collision replaces the older entry, so the cache needs no more memory as the search goes on. */
   private cache = new Int32Array(ENTRY * 64)
