@@ -83,7 +83,7 @@ interface UserMembers<T extends RunTypes> extends OwnVerdict<T> {
   /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
   readonly allowed: readonly string[]
   /** Runs the user's check on a drained trial, before any control run resets a database. */
-  runUserCheck(trial: T['record'], runState: T['state']): Promise<UserCheckResult>
+  runUserCheck(trial: T['record'], runState: T['state'], testsCheck?: boolean): Promise<UserCheckResult>
 }
 
 type RunsOf<T extends RunTypes> = ControlRuns<T['record'], T['settings']>

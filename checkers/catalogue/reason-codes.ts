@@ -242,6 +242,10 @@ export const REASON_CODES = {
     'For `trial check`, check the file, `--checkers`, `--model` and the spelling of `value`. Record a timeout ' +
       'as `info`, "not found" as a successful read of `null`, and an empty list or set as `[]`, not `undefined`.',
   ],
+  'check-accepts-damage': [
+    'Your `check` passed [damaged copies](properties.md#checks) of a trial.',
+    'Correct the keys that it reads, and assert something. If it is narrow on purpose, add `narrowCheck: true`.',
+  ],
   'incomplete-history': [
     'The history lacks operations that would decide the result.',
     'Read everything after all writes and transactions have ended. If the last polls did, pass `--drained`.',

@@ -1,6 +1,7 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import { ACCEPTED_DAMAGE, REJECTED_DAMAGE } from '../../workloads/user/damage/test-check.ts'
 import { NO_WRITE } from '../trial/coverage/acknowledged-writes.ts'
 import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from './subjects/totals.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
@@ -177,6 +178,7 @@ export class CampaignTally {
       ...this.unharmedServices.map(name =>
         coded('fault-not-fired', `no fault fired in any trial of ${name}, so nothing was tested`),
       ),
+      ...this.checksThatCannotFail,
       ...(this.wroteNothing
         ? [coded('nothing-checked', 'no write was acknowledged in any trial, so nothing was checked')]
         : []),
@@ -186,6 +188,20 @@ export class CampaignTally {
     return this.onlyUnknown.map(name =>
       coded('nothing-checked', `no trial of ${name} was valid, so nothing was checked`),
     )
+  }
+
+  /** A workload that has failed needs no further reason, and its campaign may have ended before the other tests. */
+  private get checksThatCannotFail(): UnknownReason[] {
+    return [...this.workloads].flatMap(([name, { marks, invalid }]) => {
+      const accepted = marks[ACCEPTED_DAMAGE]
+      if (accepted === undefined || REJECTED_DAMAGE in marks || invalid > 0) return []
+      const copies = count(accepted, 'copy', 'copies')
+      return coded(
+        'check-accepts-damage',
+        `the \`check\` of ${name} found nothing wrong in ${copies} of its trials with results removed, repeated or ` +
+          'changed. Correct it, or if it is narrow on purpose, add `narrowCheck: true`',
+      )
+    })
   }
 
   /** Workloads without any verdict. A sweep of real processes counts as one trial, but has one for each experiment. */

@@ -87,6 +87,7 @@ export const COMMON_FIELDS = {
   cluster: z.union([files, describedCluster], `${FILES}, or an object with these \`files\``),
   records: countRange(0, 'give the least and the most number of records, such as [20, 120]'),
   check: callback('`check` is a function of the finished trial'),
+  narrowCheck: z.boolean(),
   requires: z.array(z.enum(guarantees), `a list of: ${guarantees.join(', ')}`),
   allowed: texts("a list of anomalies, such as ['handled-twice']"),
   harmless: texts("a list of variables, settings and files, such as ['REGION', 'accounts.json']"),

@@ -142,6 +142,11 @@ export interface WorkloadDefinition {
    */
   readonly check?: UserCheck
   /**
+   * True: `check` asserts only a narrow property on purpose, so it is not tested with damaged copies of a trial.
+   * @default false
+   */
+  readonly narrowCheck?: boolean
+  /**
    * Guarantees of the cluster that `check` and `checkers` rely on. By default, trials get only settings that give them.
    * If other settings let Kafka break one, a finding about those `records` is no failure, and others are unknown.
    * @default ['read-stays']
@@ -238,8 +243,8 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     userCode: withRecheck(userCode, definition),
     createState: settings => new UserState(settings, userCode.hosts),
     record: recordScripts,
-    runUserCheck: async (trial, runState) =>
-      runUserCheckers(definition, trial, await runUserCheck(definition, trial, runState)),
+    runUserCheck: async (trial, runState, testsCheck) =>
+      runUserCheckers(definition, trial, await runUserCheck(definition, trial, runState, testsCheck)),
     recordsClientEnds: needsClientEnds(definition.checkers),
     compare: (trial, runs) =>
       suiteReferences(

@@ -20,6 +20,8 @@ interface CountedFile {
   /** The line of each counter. */
   readonly lines: readonly number[]
   readonly writes: readonly WriteInCode[]
+  /** Calls such as `orders.save()`, which have written although their arguments do not show that. */
+  readonly libraryCalls?: readonly string[] | undefined
 }
 
 interface Counts {
@@ -33,7 +35,13 @@ interface Counts {
 export type CodeCounts = Readonly<Record<string, Counts>>
 
 const writeSchema = z.object({ counter: count, line: count, text: z.string(), isInCatch: z.boolean() })
-const fileSchema = z.object({ name: z.string(), path: z.string(), lines: z.array(count), writes: z.array(writeSchema) })
+const fileSchema = z.object({
+  name: z.string(),
+  path: z.string(),
+  lines: z.array(count),
+  writes: z.array(writeSchema),
+  libraryCalls: z.optional(z.array(z.string())),
+})
 const countsSchema = z.object({ counts: z.string(), files: z.optional(z.array(fileSchema)) })
 export const codeCountsSchema = z.record(z.string(), countsSchema)
 
@@ -92,6 +100,7 @@ export function coveredFiles(code: CodeCounts = {}): readonly CoveredFile[] {
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, same]) => ({
       ...same[0]!,
+      libraryCalls: same.flatMap(({ libraryCalls = [] }) => libraryCalls),
       counts: same.map(({ counts }) => counts).reduce(sumOf),
       writes: [
         ...new Map(same.flatMap(({ writes }) => writes).map(one => [`${one.counter} ${one.line}`, one])).values(),
@@ -109,6 +118,13 @@ export function writesThatNeverRan(code: CodeCounts | undefined): PlacedWrite[] 
     )
     .sort((a, b) => Number(a.isInCatch) - Number(b.isInCatch))
     .map(({ file, line, text }) => ({ file, line, text }))
+}
+
+/** The calls whose libraries may have further writes in code that never ran. Empty if every statement has run. */
+export function callsOfUnlistedWrites(code: CodeCounts | undefined): string[] {
+  const files = coveredFiles(code)
+  if (!files.some(({ counts }) => counts.includes(0))) return []
+  return [...new Set(files.flatMap(({ libraryCalls = [] }) => libraryCalls))].sort()
 }
 
 export const describeWrite = ({ file, line, text }: PlacedWrite): string => `${file}:${line} ${text}`

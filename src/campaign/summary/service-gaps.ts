@@ -1,5 +1,5 @@
 /** Puts into words what the trials of a service have left untested, each gap with the way to close it. */
-import { describeWrite, writesThatNeverRan } from '../../base/runtime/code-counts.ts'
+import { callsOfUnlistedWrites, describeWrite, writesThatNeverRan } from '../../base/runtime/code-counts.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { shortList } from '../../base/text/short-list.ts'
 import { count } from '../../base/text/words.ts'
@@ -22,6 +22,7 @@ import { processSweeps } from './totals-line.ts'
 const MAX_NAMED = 3
 const MAX_WRITES = 12
 const NO_RACE = 'let inputs share a row or key, as in `value: id => ({ id, account: id % 3 })`'
+const UNLISTED = 'not all can be listed: `trial run --reporter lcov=FILE` shows the lines that never ran'
 /** Inputs with these accounts have all their results, so they leave the user nothing to do. */
 const COMPLETE = ['checked', 'idempotent-repeat', 'intermediate-repeat', 'equal-copy']
 
@@ -47,6 +48,12 @@ export function gapsOf(name: string, outcome: CampaignOutcome): readonly Fact[] 
     ...(sideEffects === undefined ? [] : uncheckedResults(sideEffects)),
     ...(notesIn(totals).some(({ kind }) => kind === 'race') ? [fact('lost updates', noRace)] : []),
     ...gap(writes, list => `writes that never ran: ${list}`, 'add such input', MAX_WRITES),
+    ...gap(
+      callsOfUnlistedWrites(code),
+      list => `any unreached writes through the library of ${list}`,
+      UNLISTED,
+      MAX_NAMED,
+    ),
     ...gap(spared, list => `faults in ${list}`, 'run all faults, with input for each program'),
     ...untriedFaults(
       sweepTablesOf(outcome).get(name),

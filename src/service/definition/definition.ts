@@ -374,6 +374,11 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
    */
   readonly check?: UserCheck
   /**
+   * As for `defineWorkload`.
+   * @default false
+   */
+  readonly narrowCheck?: boolean
+  /**
    * False: your `check` replaces the default check, as input without ids needs.
    * @default true
    */

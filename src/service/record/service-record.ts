@@ -18,7 +18,7 @@ import type { StepOrigin } from '../definition/feeds/seeds.ts'
 import type { TrafficRecord } from './traffic-record.ts'
 import type { UnknownReason } from '../../../checkers/verdict.ts'
 import type { UserRecord } from '../../../workloads/user/user-record.ts'
-import type { CallInCode, CodeOutline } from '../hosting/coverage/code-outline.ts'
+import type { CallCounts, CallInCode, CodeOutline } from '../hosting/coverage/code-outline.ts'
 
 export interface ServiceRecord extends UserRecord {
   /** What the history does not say about the steps that the run has sent. */
@@ -54,8 +54,8 @@ export interface ServiceRecord extends UserRecord {
 export interface CoverageRecord {
   /** How often each statement of the user's files has run. */
   readonly files: readonly { readonly outline: CodeOutline; readonly counts: Float64Array }[]
-  /** Only of the baseline: how often each call has returned, and how often it has led to a write. */
-  readonly calls: ReadonlyMap<CallInCode, { readonly runs: number; readonly writes: number }>
+  /** Only of the baseline. */
+  readonly calls: ReadonlyMap<CallInCode, Readonly<CallCounts>>
 }
 
 export interface InputRecord {

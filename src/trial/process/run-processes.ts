@@ -142,7 +142,8 @@ export async function runProcesses(workload: CommandWorkload, options: ProcessRu
   }
   const result = await runMasked(plan, workload, {}, async () => {
     await workload.prepare(plan.served.migratedAtMs)
-    const served = { given, observers: [...live.observers, mechanisms], beforeVerdict }
+    const testsCheck = options.baseline === undefined && options.isSurvey !== true
+    const served = { given, observers: [...live.observers, mechanisms], beforeVerdict, testsCheck }
     const run = runServed<ServiceTypes>(planWithoutRecording, workload, serve, served)
     const checked = await run.finally(() => workload.ended())
     return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)

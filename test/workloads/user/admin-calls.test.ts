@@ -21,6 +21,7 @@ async function logOf(operator: (context: ScriptContext) => Promise<void>, seeds 
     name: 'operated',
     topics: [{ name: 'orders', partitions: 1 }],
     clients: { operator },
+    narrowCheck: true,
     check(trial) {
       log = trial.log
       return []

@@ -16,7 +16,7 @@ it('a check that changes its requests and its log leaves the record as it was', 
     Object.assign(log['orders-0']![0]!, { id: 2 })
     for (const list of [requests, log['orders-0']]) (list as unknown[]).pop()
   }
-  const result = await runUserCheck({ name: 'a', check }, record, runState, { requests: record.input.requests })
+  const result = await runUserCheck({ name: 'a', check }, record, { ...runState, requests: record.input.requests })
   expect(result).toMatchObject({ findings: [] })
   expect([record.input.requests, record.log]).toEqual(before)
 })

@@ -30,6 +30,7 @@ describe('a check', () => {
           await context.producer().send({ topic: 'bills', key: 'Zoë', value, headers })
         },
       },
+      narrowCheck: true,
       check({ log }) {
         seen = log
         return []

@@ -37,7 +37,7 @@ type Client = (context: ScriptContext) => Promise<void>
 
 const trialOf = (
   clients: Readonly<Record<string, Client>>,
-  o: { readonly producers?: number; readonly check?: typeof allWritten } = {},
+  o: { readonly producers?: number; readonly check?: typeof allWritten; readonly narrowCheck?: boolean } = {},
 ) => runTrials({ workload: defineWorkload({ name: 'loop', topics, clients, ...o }), ...calm })
 const messageOf = (run: Promise<unknown>): Promise<string> =>
   run.then(
@@ -197,6 +197,7 @@ describe('a right consumer', () => {
         },
       },
       {
+        narrowCheck: true,
         check: function* ({ database, history }) {
           row = database.get('state')
           recorded = history.filter(({ f }) => f === 'count').map(({ value }) => value)

@@ -24,6 +24,7 @@ async function finished(
     records: [6, 6],
     topics: topics.map(name => ({ name, partitions: 1 })),
     clients: { client },
+    narrowCheck: true,
     check(trial) {
       seen = { history: trial.history, log: trial.log, database: trial.database }
       return []

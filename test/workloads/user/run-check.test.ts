@@ -18,6 +18,17 @@ it.each<[string, () => unknown, string[]]>([
   ['false', () => false, ['check-failed']],
   ['false after a real timer', () => setTimeout(1, false), ['check-failed']],
   ['an error of Jest', () => Promise.reject(Object.assign(new Error('toBe'), { matcherResult: {} })), ['check-failed']],
+  ['an assertion that it does not await', () => [1, 2].forEach(async () => assert.fail()), ['check-failed']],
+  ['such an assertion after a timer', () => void setTimeout(20).then(() => assert.fail()), ['check-failed']],
+  [
+    'a rejection that it handles later',
+    async () => {
+      const failing = Promise.reject(new Error('expected'))
+      await setTimeout(1)
+      await failing.catch(() => {})
+    },
+    [],
+  ],
   ['a promise of findings', async () => [LOST], ['lost']],
   [
     'a finding, and then a failed assertion',

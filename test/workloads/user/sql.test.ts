@@ -31,6 +31,7 @@ it('keeps what clients wrote, and the check can query it', async () => {
     name: 'bills',
     schema,
     clients: { billing },
+    narrowCheck: true,
     *check({ log, sql }) {
       logged = Object.values(log).flat().length
       written = Number(sql('SELECT count(*) AS n FROM bills WHERE part >= ?', [0])[0]!['n'])

@@ -7,6 +7,7 @@ import { onThreadReturn } from '../../../src/base/runtime/borrowed-thread.ts'
 import { isInspected } from '../../../src/base/runtime/debugging.ts'
 import { LEAST_SHARE } from '../../../src/base/runtime/thread-time.ts'
 import { isTimeout, runForWallTime, settleWithin, wallTimeFor } from '../../../src/base/runtime/time-limits.ts'
+import { withUnawaitedErrors } from '../../../src/base/runtime/unawaited-errors.ts'
 import { areChecksWatched, asWatchedCheck, CHECK_SECONDS, slowCheck } from '../../../src/base/runtime/watched-check.ts'
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
@@ -26,9 +27,18 @@ const RETURNED_FALSE: UserFinding = {
   because: 'Use `expect` or `assert` in the check to see which values differ.',
 }
 
+export const subjectOfCheck = (workload: string): string => `the check of workload '${workload}'`
+
+/** The argument of a check throws this for a wrong use. The message says what the check does. */
+export class CheckMistake extends TrialError {
+  constructor(message: string, hint: string) {
+    super('config', message, hint)
+  }
+}
+
 /** @throws TrialError('config') when the check throws anything but a failed assertion, or has an invalid result */
 export const runCheck = (name: string, check: UserCheck, trial: JudgedTrial): Promise<readonly UserFinding[]> =>
-  findingsOfCall(`the check of workload '${name}'`, () => check(trial))
+  findingsOfCall(subjectOfCheck(name), () => check(trial))
 
 class SlowCheckError extends TrialError {
   constructor(subject: string) {
@@ -71,18 +81,23 @@ export async function findingsOfCall(
   isWorded = (_error: unknown): boolean => false,
   limit = withinCheckTime,
 ): Promise<readonly UserFinding[]> {
-  const refuse = (what: string): never => {
-    throw new TrialError('config', `${subject} ${what}`, HINT)
+  const refuse = (what: string, hint = HINT): never => {
+    throw new TrialError('config', `${subject} ${what}`, hint)
   }
   const findings: UserFinding[] = []
   let returned: unknown
   try {
-    returned = await withoutExit(() => limit(() => collect(check(), findings), subject))
+    returned = await withoutExit(() =>
+      withUnawaitedErrors(own => limit(() => own(() => collect(check(), findings)), subject)),
+    )
   } catch (error) {
     if (error instanceof SlowCheckError || isWorded(error)) throw error
     const place = thrownAt(error)
+    const where = place === undefined ? '' : ` at ${place}`
+    if (error instanceof CheckMistake)
+      return refuse(`${error.message}${place === undefined ? '' : ` (${place})`}`, error.hint)
     const what = error instanceof ExitCall ? `called ${error.message}` : `threw ${String(error)}`
-    if (!isFailedAssertion(error)) return refuse(`${what}${place === undefined ? '' : ` at ${place}`}`)
+    if (!isFailedAssertion(error)) return refuse(what + where)
     findings.push(findingOfAssertion(error, place))
   }
   if (returned === false) return [RETURNED_FALSE]

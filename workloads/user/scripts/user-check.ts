@@ -1,9 +1,18 @@
 /** Gives a finished trial to the user's checks, whose outcome enters the record of the run. */
 import { sinkName } from '../../../src/base/names/sink-name.ts'
 import { accessOf } from '../../../src/base/sql/classify.ts'
-import { type JudgedTrial, type ServiceDatabases, sqlDatabaseIn, type UserCheck } from './finished-trial.ts'
+import { CheckReads, type TrialReader, UNRECORDED } from '../damage/check-reads.ts'
+import {
+  type JudgedTrial,
+  type ServiceDatabases,
+  sqlDatabaseIn,
+  type SqliteDatabase,
+  type UserCheck,
+  type UserFinding,
+} from './finished-trial.ts'
 import type { WorkloadChecker } from './history-checkers.ts'
-import { runCheck } from './run-check.ts'
+import { CheckMistake, runCheck, subjectOfCheck } from './run-check.ts'
+import { type DamageMarks, testCheck } from '../damage/test-check.ts'
 import { checkersOfRun, type CheckersVerdict, operationsFor, runCheckers } from './run-checkers.ts'
 import type { SentRequest } from './sent-request.ts'
 import type { ServiceCall } from './service-calls.ts'
@@ -42,6 +51,8 @@ interface ServiceData {
 export type UserCheckResult = (UserVerdict | { readonly error: unknown }) & {
   /** Why the check may have passed a run that has failed, or the reverse. */
   readonly whyUntrusted?: UnknownReason
+  /** Only if the check was tested. */
+  readonly damageMarks?: DamageMarks
 }
 
 /** @throws TrialError('config') if the check itself has a mistake, or a result has the wrong type without faults */
@@ -89,17 +100,46 @@ export async function runUserCheckers(
   }
 }
 
+interface CheckDefinition {
+  readonly name: string
+  readonly check?: UserCheck
+  readonly narrowCheck?: boolean
+  readonly allowed?: readonly string[]
+  readonly generator?: unknown
+}
+
+/** @param testsCheck a check that passes then gets damaged copies of what it has read */
 export async function runUserCheck(
-  { name, check, generator }: { readonly name: string; readonly check?: UserCheck; readonly generator?: unknown },
+  { name, check, narrowCheck, allowed = [], generator }: CheckDefinition,
   record: UserRecord,
-  live: LiveData,
-  { databases, requests = [], calls = [] }: ServiceData = {},
+  data: LiveData & ServiceData,
+  testsCheck = false,
 ): Promise<UserCheckResult> {
   if (check === undefined) return { findings: [], isOfLog: false }
-  // The check may sort or change these, and the verdict reads the record afterwards.
-  const log = Object.fromEntries(
-    Object.entries(record.log).map(([partition, all]) => [partition, all.map(one => ({ ...one }))]),
-  )
+  const reads = testsCheck && narrowCheck !== true ? new CheckReads() : undefined
+  const { trial, consulted, queries } = judgedTrial(record, data, reads ?? UNRECORDED)
+  let found: readonly UserFinding[]
+  try {
+    found = await runCheck(name, check, trial)
+  } catch (error) {
+    return { error }
+  }
+  const hasSeenDatabase = queries.size > 0 || consulted.has(EVERY_TABLE) || consulted.has(EVERY_HOST)
+  const isOfLog = consulted.has(EVERY_TOPIC) && !hasSeenDatabase
+  const isFailure = ({ anomaly }: UserFinding): boolean => !allowed.includes(anomaly)
+  const call = (reader: TrialReader) => check(judgedTrial(record, data, reader).trial)
+  const tested = reads &&
+    !found.some(isFailure) && {
+      damageMarks: await testCheck({ subject: subjectOfCheck(name), call, isFailure }, reads, record.topics),
+    }
+  if (generator === undefined || found.length === 0) return { findings: found, isOfLog, ...tested }
+  const all = [...new Set([...consulted, ...[...queries.values()].flatMap(sinksOf => sinksOf())])]
+  return { findings: found.map(one => ({ ...one, consulted: all })), isOfLog, ...tested }
+}
+
+/** The argument of one call of a check, with the sinks that the call consults. */
+function judgedTrial(record: UserRecord, data: LiveData & ServiceData, reader: TrialReader) {
+  const { databases, requests = [], calls = [] } = data
   const consulted = new Set<string>()
   const seen = <T>(what: string, value: T): T => (consulted.add(what), value)
   // A check may run thousands of queries, which are classified only if it fails.
@@ -109,44 +149,71 @@ export async function runUserCheck(
     (...args: readonly unknown[]) => {
       queries.set(String(args.slice(0, kind === 'redis' ? 2 : 1)), () => sinksReadBy(kind, args))
       if (databases?.store === undefined) throw new Error(`only a service can have \`${kind}\``)
-      return databases.store(kind, args) as never
+      return reader.query(kind, args, () => databases.store!(kind, args)) as never
     }
+  // The check may sort or change what it gets, and the verdict and the report read the record afterwards.
+  const copyOfLog = () =>
+    Object.fromEntries(Object.entries(record.log).map(([partition, all]) => [partition, all.map(one => ({ ...one }))]))
+  let log: JudgedTrial['log'] | undefined
+  let sent: JudgedTrial['requests'] | undefined
   const trial: JudgedTrial = {
-    // A copy: the check may sort or change it, and the report is made from the history.
     get history() {
-      return seen('history', structuredClone(withClients(record.history, record.hosts)))
+      return seen(
+        'history',
+        reader.part('history', () => structuredClone(withClients(record.history, record.hosts))),
+      )
     },
     get log() {
-      return seen(EVERY_TOPIC, log)
+      return seen(EVERY_TOPIC, (log ??= refusingTopics(reader.part('log', copyOfLog), record.topics)))
     },
     get database() {
-      return seen(EVERY_TABLE, live.database.rows)
+      return seen(
+        EVERY_TABLE,
+        reader.part('database', () => data.database.rows),
+      )
     },
     sql(statement, values) {
       queries.set(statement, () => sinksReadBy('sql', [statement]))
-      return databases?.sql(statement, values) ?? sqlDatabaseIn(live).all(statement, values)
+      const run = () => databases?.sql(statement, values) ?? sqlDatabaseIn(data).all(statement, values)
+      return reader.query('sql', [statement, values], run)
     },
     redis: store('redis'),
     mongodb: store('mongodb'),
     mysql: store('mysql'),
-    requests: requests.map(one => ({ ...one, response: one.response && { ...one.response } })),
+    get requests() {
+      const copy = () => requests.map(one => ({ ...one, response: one.response && { ...one.response } }))
+      return (sent ??= reader.part('requests', copy))
+    },
     get calls() {
-      return seen(EVERY_HOST, calls)
+      return seen(
+        EVERY_HOST,
+        reader.part('calls', () => calls),
+      )
     },
     get sqlite() {
-      return seen(EVERY_TABLE, databases?.sqlite ?? [])
+      return seen(EVERY_TABLE, databases?.sqlite ?? []).map((one, at): SqliteDatabase => ({
+        ...one,
+        sql: (...query) => reader.query(`sqlite ${at}`, query, () => one.sql(...query)),
+      }))
     },
   }
-  try {
-    const found = await runCheck(name, check, trial)
-    const hasSeenDatabase = queries.size > 0 || consulted.has(EVERY_TABLE) || consulted.has(EVERY_HOST)
-    const isOfLog = consulted.has(EVERY_TOPIC) && !hasSeenDatabase
-    if (generator === undefined || found.length === 0) return { findings: found, isOfLog }
-    const all = [...new Set([...consulted, ...[...queries.values()].flatMap(sinksOf => sinksOf())])]
-    return { findings: found.map(one => ({ ...one, consulted: all })), isOfLog }
-  } catch (error) {
-    return { error }
-  }
+  return { trial, consulted, queries }
+}
+
+/** `log` lacks empty partitions, so a check that says `log.orders ?? []` would find no record, and always pass. */
+function refusingTopics(log: JudgedTrial['log'], topics: readonly string[]): JudgedTrial['log'] {
+  const mayBePartition = (name: string): boolean =>
+    topics.some(other => other !== name && other === name.replace(/-\d+$/, ''))
+  for (const topic of new Set(topics.filter(name => !(name in log) && !mayBePartition(name))))
+    Object.defineProperty(log, topic, {
+      get() {
+        throw new CheckMistake(
+          `reads the topic '${topic}' in \`log\`, whose keys are partitions`,
+          `read log['${topic}-0'], or filter Object.entries(log) for all partitions of the topic`,
+        )
+      },
+    })
+  return log
 }
 
 type Store = 'redis' | 'mongodb' | 'mysql'

@@ -104,7 +104,11 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
   // The baseline comes before the trial's plan. If its thread is lost there, the seed stands for a random plan.
   if (options.kafka === undefined) host.onOrigin?.(originOf(job, options, workload))
   const stages = new TrialStages(context)
-  const withLength = (summary: TrialSummary): TrialSummary => ({ ...summary, ...stages.placeInSchedule })
+  const withLength = (summary: TrialSummary): TrialSummary => ({
+    ...summary,
+    ...stages.placeInSchedule,
+    ...(stages.damageMarks && { marks: { ...summary.marks, ...stages.damageMarks } }),
+  })
   try {
     if (options.kafka === undefined) return withLength(summaryOfOutcome(await runScheduledTrial(stages), context))
     const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(job, workload, options, host)

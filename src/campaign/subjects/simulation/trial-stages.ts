@@ -1,6 +1,7 @@
 /** The stages of a simulated trial. `run-trial.ts` shows their order. */
 import type { Finding } from '../../../../checkers/contract.ts'
 import { coded, deriveVerdict, type UnknownReason } from '../../../../checkers/verdict.ts'
+import { ACCEPTED_DAMAGE, REJECTED_DAMAGE } from '../../../../workloads/user/damage/test-check.ts'
 import { without } from '../../../base/without.ts'
 import { partsOf } from '../../../plan/conditions/needed-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../../../plan/conditions/with-conditions.ts'
@@ -11,6 +12,7 @@ import { type ReportedFailure, reportFailure } from '../../../replay/run-store/r
 import type { SeedOrigin } from '../../../stored/seeds/seed-origin.ts'
 import { originOf, planBitsOf } from '../../../replay/plan-of-origin.ts'
 import { type CheckPlanOptions, executePlan, findFailure, followAndShrink } from '../../../trial/check-plan.ts'
+import type { MarkCounts } from '../../../trial/coverage/coverage.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import type { CheckedPlan } from '../../../trial/follow/follow-violation.ts'
 import { tokenOf } from '../../../trial/input/resolve-token.ts'
@@ -37,10 +39,19 @@ import { type CheckedRun, type InvalidOutcome, type TrialRun, type TrialContext 
 import { followUpFields, outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 import { isService } from '../../../config/workload-kind.ts'
 
+/**
+ * So many trials of a workload test its `check`. One could have too few results to show that the check can fail. They
+ * are chosen by their index, so that the verdict does not depend on the threads.
+ */
+const TRIALS_THAT_TEST_CHECK = 3
+
 export class TrialStages {
   readonly context: TrialContext
   /** It is known as soon as the trial is scheduled, even if a later stage throws. */
   placeInSchedule: Pick<TrialSummary, 'scheduleLength' | 'isAfterSchedule' | 'isBeforeLastRequired'> = {}
+  /** From the run that has tested the user's check, which need not be the one that represents the trial. */
+  damageMarks: MarkCounts | undefined = undefined
+  private testsCheck = false
   private readonly checkOptions: CheckPlanOptions
   /** The time at which the latest run began. */
   private started = 0
@@ -56,6 +67,7 @@ export class TrialStages {
   async schedule(): Promise<Scheduled | undefined> {
     const scheduled = await scheduledRun(this.context)
     const { turn, scheduleLength, isBeforeLastRequired } = scheduled
+    this.testsCheck = turn < TRIALS_THAT_TEST_CHECK
     if (isBeforeLastRequired !== undefined) this.placeInSchedule = { isBeforeLastRequired }
     if (scheduleLength === undefined) return scheduled
     const isAfterSchedule = turn >= scheduleLength
@@ -77,8 +89,13 @@ export class TrialStages {
     }
   }
 
-  execute(plan: Plan): Promise<CheckedPlan> {
-    return executePlan(plan, this.context.workload, this.checkOptions)
+  async execute(plan: Plan): Promise<CheckedPlan> {
+    const testsCheck = this.testsCheck && this.damageMarks === undefined
+    const executed = await executePlan(plan, this.context.workload, { ...this.checkOptions, testsCheck })
+    const { marks } = executed.result
+    for (const name of [REJECTED_DAMAGE, ACCEPTED_DAMAGE])
+      if (name in marks) this.damageMarks = { [name]: marks[name]! }
+    return executed
   }
 
   async check(run: TrialRun, plan: Plan, executed: CheckedPlan, scheduled: Scheduled): Promise<CheckedRun> {

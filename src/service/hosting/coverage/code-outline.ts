@@ -24,6 +24,15 @@ export interface CallInCode {
   readonly isInCatch: boolean
 }
 
+/** What one call in the code has done in a run. */
+export interface CallCounts {
+  runs: number
+  /** The runs that have led to a write. */
+  writes: number
+  /** Those in which it was the innermost call of the user, and no call around the write showed it in its arguments. */
+  hiddenWrites: number
+}
+
 export interface OperandInCode {
   /** The key under which a run records the values of this expression. */
   readonly id: number

@@ -4,7 +4,7 @@
  */
 import { types } from 'node:util'
 import type { OperandValue } from '../../../config/injection-point.ts'
-import type { CallInCode, CodeOutline } from './code-outline.ts'
+import type { CallCounts, CallInCode, CodeOutline } from './code-outline.ts'
 
 /** How many values are kept for one expression, in addition to its smallest and largest number. */
 const MAX_VALUES = 62
@@ -18,14 +18,15 @@ interface BegunCall {
 
 export class RunCoverage {
   readonly isSurveyed: boolean
-  /** How often each call has returned, and how often it has led to a write. */
-  readonly calls = new Map<CallInCode, { runs: number; writes: number }>()
+  readonly calls = new Map<CallInCode, CallCounts>()
   private readonly byPath = new Map<string, FileCoverage>()
   private begun = 0
   private writes = 0
   private attributedWrites = 0
   /** The latest call that began asynchronous work, and the calls within which it was made. */
   private working: BegunCall[] = []
+  /** The innermost call of the latest write, until the arguments of a call show that write. */
+  private hiding: BegunCall | undefined = undefined
 
   constructor(isSurveyed: boolean) {
     this.isSurveyed = isSurveyed
@@ -49,15 +50,19 @@ export class RunCoverage {
 
   begins(call: CallInCode): BegunCall {
     // The baseline handles one input at a time, so a write between calls comes from the latest asynchronous call.
-    if (this.writes > this.attributedWrites) for (const one of this.working) this.attribute(one)
+    if (this.writes > this.attributedWrites) {
+      this.beginHiding(this.working[0])
+      for (const one of this.working) this.attribute(one)
+    }
     this.attributedWrites = this.writes
     return { call, number: ++this.begun, writesBefore: this.writes, hasWritten: false }
   }
 
   returns(begun: BegunCall, result: unknown): void {
     const { call, number, writesBefore } = begun
-    if (!this.calls.has(call)) this.calls.set(call, { runs: 0, writes: 0 })
+    if (!this.calls.has(call)) this.calls.set(call, { runs: 0, writes: 0, hiddenWrites: 0 })
     this.calls.get(call)!.runs++
+    if (this.writes > this.attributedWrites) this.beginHiding(begun)
     if (this.writes > writesBefore) this.attribute(begun)
     this.attributedWrites = this.writes
     // Query builders are not promises, and reading their `then` could run code, so any awaited object counts.
@@ -65,7 +70,16 @@ export class RunCoverage {
       this.working = [...this.working.filter(inner => inner.number > number), begun]
   }
 
+  private beginHiding(innermost: BegunCall | undefined): void {
+    this.hiding = innermost?.hasWritten === false ? innermost : undefined
+    if (this.hiding !== undefined) this.calls.get(this.hiding.call)!.hiddenWrites++
+  }
+
   private attribute(begun: BegunCall): void {
+    if (this.hiding !== undefined && typeof begun.call.writes === 'string') {
+      this.calls.get(this.hiding.call)!.hiddenWrites--
+      this.hiding = undefined
+    }
     if (!begun.hasWritten) this.calls.get(begun.call)!.writes++
     begun.hasWritten = true
   }

@@ -63,8 +63,8 @@ export function withOperations(workload: EntryWorkload<ServiceTypes>, module: Mo
       const { survey } = await baselineOf(runs)
       return isAlone ? survey : joinedPoints(await workload.injectionPoints(runs), survey)
     },
-    runUserCheck: async (trial, runState) =>
-      runUserCheckers(definition, trial, await workload.runUserCheck(trial, runState)),
+    runUserCheck: async (trial, runState, testsCheck) =>
+      runUserCheckers(definition, trial, await workload.runUserCheck(trial, runState, testsCheck)),
     async compare(trial, runs, stateCheck) {
       if (!trial.hasSucceeded && !(await baselineOf(runs)).works)
         return { ...WITHOUT_REFERENCES, operations: { neverWorks: true } }

@@ -198,14 +198,11 @@ function serviceMembers(
     restartsAfter: end => restartsAfter(programs, end),
     createState: given => new ServiceState(given, hosts),
     record: (ended, runState) => recordService(ended, runState, { hide, installed }),
-    runUserCheck: (trial, runState) =>
-      withStoredCalls(runState, calls =>
-        runUserCheck(definition, trial, runState, {
-          databases: databasesIn(runState),
-          requests: trial.input.requests,
-          calls,
-        }),
-      ),
+    runUserCheck(trial, runState, testsCheck) {
+      const { database, sqlDatabase } = runState
+      const data = { database, sqlDatabase, databases: databasesIn(runState), requests: trial.input.requests }
+      return withStoredCalls(runState, calls => runUserCheck(definition, trial, { ...data, calls }, testsCheck))
+    },
     facts: factsOf(service, programs, databases, parts.settings.cluster),
     expireInput,
     outageMs: definition.outageMs,

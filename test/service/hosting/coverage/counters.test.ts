@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import {
   addCodeCounts,
+  callsOfUnlistedWrites,
   coveredFiles,
   listingFilesOnce,
   writesThatNeverRan,
@@ -93,6 +94,28 @@ async function handle(order) {
 }
 for (const amount of [1, 2, 3]) await handle({ amount, type: 'sale', password: '' })
 `
+
+const LIBRARY = `exports.orders = { save: () => fetch('http://db.example.com/', { method: 'POST' }) }
+exports.query = exports.orders.save`
+
+it.each([
+  ['await orders.save()', 'if (!orders) print(1)', ['orders.save()']],
+  ['await orders.save()', '', []],
+  ["await query('INSERT INTO orders VALUES (1)')", 'if (!orders) print(1)', []],
+  ["await run('INSERT INTO orders VALUES (1)')", 'if (!orders) print(1)', []],
+])('tells whether the library behind `%s` may have unreached writes in `%s`', async (write, rest, expected) => {
+  const coverage = new RunCoverage(true)
+  const program = `export {}
+const exports = {}
+eval(${JSON.stringify(LIBRARY)})
+const { orders, query } = exports
+${write.includes('run(') ? 'const run = sql => query(sql)' : ''}
+async function handle() { ${write} }
+for (const turn of [1, 2, 3]) { await handle(); print(turn) }
+${rest}`
+  await output(program, { coverage, answer: () => (coverage.wrote(), {}) })
+  expect(callsOfUnlistedWrites(new KnownWrites(coverage.calls).countsOf(coverage.files, folder))).toEqual(expected)
+})
 
 describe.each(['mjs', 'mts'])('the coverage of a .%s file', ending => {
   const coverage = new RunCoverage(true)
