@@ -188,8 +188,8 @@ export interface CheckResult {
 /** What a service has done badly without any fault, or (`call`) when a call got no response. It fails no trial. */
 export interface Note {
   /**
-   * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race. The last seven are
-   * warnings. `sink`: a sink was not checked as the definition suggests.
+   * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race.
+   * `sink`: a sink was not checked as the definition suggests.
    * `version`: a client has sent a request in a version that the cluster does not serve.
    * `recovery`: the service has refused its last steps, and the trial could not send new ones.
    * `unsimulated`: a workload has used something real, such as a socket. `error`: an `info` without any fault.
@@ -209,7 +209,7 @@ export interface Note {
     | 'error'
     | 'exit'
     | 'denied'
-  /** The sink, or the place in the user's code, that a warning is about. */
+  /** The sink, or the place in the user's code, that it is about. */
   readonly sink?: string
   /** Milliseconds of the longest wait, or the number of crashes. */
   readonly amount: number

@@ -2,18 +2,16 @@
 import { count } from '../base/text/words.ts'
 import { DEFAULT_TRIALS } from './subjects/simulation/campaign-length.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
-import { warningsOn } from '../trial/users/notes.ts'
 import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 import { namingOf } from './setting-names.ts'
 
-/** The warnings that limit the verdict on a service. Every reporter shows them. */
+/** The warnings about trials that did not run. Every reporter shows them. */
 export const warningLines = (outcome: CampaignOutcome): readonly string[] => [
   ...(outcome.withoutTrial ?? []).map(
     name => `warning: ${name} got no trial, so it was not tested: raise ${namingOf(outcome)('seeds')}`,
   ),
   ...scheduleWarnings(outcome),
-  ...Object.entries(outcome.workloads).flatMap(([name, { notes }]) => warningsOn(name, notes)),
 ]
 
 /**

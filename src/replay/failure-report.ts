@@ -40,7 +40,7 @@ import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
 import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
 import { riskFinding } from '../trial/users/damage-risks.ts'
-import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
+import { notesOf, noteTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { userCodeOf } from './user-code.ts'
 import { counterexampleOf, sentInputs } from './counterexample.ts'
@@ -234,7 +234,7 @@ export function describeRun(
   const seen = { plan: applied, timeline, trace, history: result.history, inputs, references, control }
   const ofStory = { ...seen, ...checked, isShipped: isShipped(workload), isMinimal: isMinimal(request) }
   const { program, sideBySide, causes = [], story, warnings: untold = [] } = toldRun(subject, seen, ofStory, varied)
-  const { notes, warnings } = notesAndWarnings(result)
+  const notes = shownNotes(result)
   const size = sizeOf(plan, result.virtualUs)
   const { before = size, after = size, executions = 0, cutShort = false, remaining = [] } = request
   const shown = { firstId: userCode?.firstId, isShrunk: remaining.length > 0 && !cutShort }
@@ -252,7 +252,7 @@ export function describeRun(
     causes: causes.length > 0 ? causes.map(one => withStepNumbers(one, story)) : causesInKafka(subject, plan, result),
     ...checked,
     notes,
-    warnings: [...warnings, ...untold],
+    warnings: untold,
     counterexample: counterexampleOf(applied, asUserWorkload(varied)?.input, subject, result.history, shown),
     owed: result.owed,
     checkers: result.checkers,
@@ -319,10 +319,10 @@ const causesInKafka = (finding: Finding | undefined, plan: Plan, { marks, faults
     ? []
     : kafkaCauses({ finding, plan, marks, faults, config: guaranteeConfigOf(plan) })
 
-function notesAndWarnings({ results, verdict }: TrialResult): { notes: string[]; warnings: string[] } {
+function shownNotes({ results, verdict }: TrialResult): string[] {
   // What the input cannot show limits a pass, but would distract from a failure.
   const notes = notesOf(results).filter(({ kind }) => kind !== 'race' || verdict !== 'invalid')
-  return { notes: noteTexts(notes), warnings: warningTexts(notes) }
+  return noteTexts(notes)
 }
 
 const passedOn = ({ file, origin, checkers, repeated, references, control, continued }: ReportRequest): PassedOn => ({

@@ -9,7 +9,7 @@ import { summarise } from '../../src/campaign/summary/campaign-summary.ts'
 import { wrappedLine } from '../../src/base/text/wrap.ts'
 import { describeVariant } from '../../src/config/variants.ts'
 import { CATALOGUE } from '../../src/plan/conditions/catalogue.ts'
-import { NOTE_LEVELS } from '../../src/trial/users/notes.ts'
+import { NOTE_KINDS } from '../../src/trial/users/notes.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { OUR_TERMS } from './our-terms.ts'
 
@@ -55,7 +55,7 @@ const risksUnder = (names: readonly string[], command: string): Partial<Campaign
 }
 
 const places = Array.from({ length: 30 }, (_, at) => ({ place: `table bills_${at}`, reached: at, isRequired: at > 9 }))
-const kinds = Object.keys(NOTE_LEVELS) as Note['kind'][]
+const kinds = NOTE_KINDS
 const CROWDED: Partial<CampaignTotals> = {
   sideEffects: { records: 29, places, steps: { checked: 29, refused: 4 }, unchecked: ['refunds'], unfed: ['retries'] },
   faultsAtWork: { kill: 3, 'move-leader': 0, 'database-outage': 0 },

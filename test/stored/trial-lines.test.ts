@@ -8,7 +8,7 @@ import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import { MergedFiles } from '../../src/campaign/merge-files.ts'
 import { readRecord, valueOf } from '../../src/campaign/trial-record.ts'
 import { coverageLines, uncomparedParts } from '../../src/trial/users/sink-coverage.ts'
-import { warningTexts } from '../../src/trial/users/notes.ts'
+import { noteTexts } from '../../src/trial/users/notes.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { damagedCopies } from './damage.ts'
 
@@ -91,12 +91,12 @@ it.each(['varies', 'ignored', 'generated', 'batched', 'idle', 'intermediate', 'p
   },
 )
 
-it('warnings of kinds that no longer exist stay warnings', () => {
+it('warnings of kinds that no longer exist become notes', () => {
   const notes = [
     { kind: 'dead-letter', sink: 'a', amount: 2, text: 'its role was guessed' },
     { kind: 'state', sink: 'b', amount: 1, text: 'the state differs' },
   ]
-  expect(warningTexts(readRecord({ ...BARE, notes }, 'line 1').trial.notes)).toEqual([
+  expect(noteTexts(readRecord({ ...BARE, notes }, 'line 1').trial.notes)).toEqual([
     '2 records excused: its role was guessed',
     'the state differs',
   ])

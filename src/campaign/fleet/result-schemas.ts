@@ -5,7 +5,7 @@ import { ExitCode } from '../../base/exit-code.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { scenarioSchema } from '../../plan/sweep/scenario.ts'
 import { planProblem } from '../../stored/plans/plan-problems.ts'
-import { NOTE_LEVELS } from '../../trial/users/notes.ts'
+import { NOTE_KINDS } from '../../trial/users/notes.ts'
 import { COMPARISON_METHODS } from '../../trial/users/sink-coverage.ts'
 import { emptyTotals } from '../subjects/totals.ts'
 import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
@@ -68,7 +68,7 @@ const sinkCountsSchema = z.object({
 })
 
 const noteSchema = z.object({
-  kind: z.literal(Object.keys(NOTE_LEVELS)),
+  kind: z.literal(NOTE_KINDS),
   sink: z.optional(z.string()),
   amount: z.number(),
   text: z.string(),

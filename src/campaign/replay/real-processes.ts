@@ -10,7 +10,7 @@ import { runCommand } from '../subjects/process/campaign/run-command.ts'
 import { writeReport } from '../subjects/process/campaign/sweep-reports.ts'
 import { readExperimentToken } from '../../stored/tokens/experiment-token.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
-import { warningsOn } from '../../trial/users/notes.ts'
+import { noteTexts } from '../../trial/users/notes.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import { type Replayed, type ReplaySettings, writesReport } from './replayed.ts'
 import { damageLines } from '../../trial/users/damage-risks.ts'
@@ -60,7 +60,7 @@ export async function replayService(
     sideEffects,
     failures,
     excusesClusterBug: clusterBug !== undefined,
-    warnings: [...warningsOn(only.workload, summary.notes), ...damageLines(only.workload, summary.damage)],
+    warnings: [...noteTexts(summary.notes).map(text => `note: ${text}`), ...damageLines(only.workload, summary.damage)],
   }
 }
 

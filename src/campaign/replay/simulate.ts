@@ -5,7 +5,6 @@ import { prepareOut, prepareReport } from '../../replay/run-store/write-artifact
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
-import { notesOf, warningsOn } from '../../trial/users/notes.ts'
 import { compareRun, type Likeness, whereToLook } from '../../replay/compare-run.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
 import { findRegressionPoint } from '../../replay/regression-point.ts'
@@ -109,10 +108,7 @@ async function runPlan(
     failures: traced === undefined ? [] : failuresOf(traced.run, null),
     excusesClusterBug: beside !== undefined,
     isWitnessed: traced?.run.finding && isWitness?.(traced.run.finding.anomaly),
-    warnings: [
-      ...warningsOn(workload.name, notesOf(result.results)),
-      ...(result.verdict === 'valid' ? damageLines(workload.name, damageIn(result.results)) : []),
-    ],
+    warnings: result.verdict === 'valid' ? damageLines(workload.name, damageIn(result.results)) : [],
     likeness,
     divergence: await divergenceOf(likeness, reproduction, result),
     versionNote: fixes.length > 0 ? undefined : versionNoteOf(reproduction, result),

@@ -14,7 +14,7 @@ import { campaignWarnings, scheduleRemedy } from '../campaign-warnings.ts'
 import { namingOf } from '../setting-names.ts'
 import { notesIn } from '../subjects/totals.ts'
 import { statsLines } from '../../history/operation-stats.ts'
-import { NOTE_LEVELS, noteText } from '../../trial/users/notes.ts'
+import { NOTE_KINDS, noteText } from '../../trial/users/notes.ts'
 import { checkedParts } from '../../trial/users/sink-counts.ts'
 import { allowedLines, lossLines } from './allowed-lines.ts'
 import { triedConditions } from './condition-tables.ts'
@@ -74,11 +74,12 @@ export function printPass(outcome: CampaignOutcome, options: PassOptions, output
     ...ofEach(name => [...faultsLeftOut(name, outcome), ...gapsOf(name, outcome)]),
   ])
   const risky = riskField(risks, names.length > 1)
-  const warnings = fieldOf('warning', [
-    ...acceptedAnomalies(outcome),
-    ...ofEach(name => noteFacts(name, 'warning', outcome)),
-    ...campaignFacts(outcome),
-    ...ofEach(name => noteFacts(name, 'note', outcome)),
+  const accepted = acceptedAnomalies(outcome)
+  const ofCampaign = campaignFacts(outcome)
+  const warnings = fieldOf(accepted.length + ofCampaign.length > 0 ? 'warning' : 'note', [
+    ...accepted,
+    ...ofEach(name => noteFacts(name, outcome)),
+    ...ofCampaign,
   ])
 
   const title = `PASS ${names.length > MAX_NAMED ? count(names.length, 'workload') : names.join(', ')}`
@@ -196,8 +197,8 @@ function riskField(risks: readonly CampaignRisk[], hasSeveral: boolean): Field {
 }
 
 /** A race that cannot occur is left out here, because it is a gap. */
-function noteFacts(name: string, level: 'warning' | 'note', outcome: CampaignOutcome): Fact[] {
-  const notes = notesIn(outcome.workloads[name]!).filter(({ kind }) => NOTE_LEVELS[kind] === level)
+function noteFacts(name: string, outcome: CampaignOutcome): Fact[] {
+  const notes = notesIn(outcome.workloads[name]!).toSorted((a, b) => NOTE_KINDS.indexOf(a.kind) - NOTE_KINDS.indexOf(b.kind))
   return [...groupBy(notes, ({ kind }) => kind)].flatMap(([kind, same]) => {
     if (kind === 'race') return []
     // Crashes and errors have their message in place of a sink.

@@ -1,4 +1,4 @@
-/** Adds up, and puts into words, the notes and warnings about a service. Neither fails a trial. */
+/** Adds up, and puts into words, the notes about a service or suite. They change no verdict. */
 import type { CheckResult, Note } from '../../../checkers/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/text/words.ts'
@@ -13,21 +13,11 @@ export interface CampaignNote extends Note {
   readonly portableSeed?: string
 }
 
-/** A warning limits what the verdict means, so it is shown wherever the verdict is. */
-export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
-  wait: 'note',
-  crash: 'note',
-  call: 'note',
-  setting: 'note',
-  race: 'note',
-  sink: 'warning',
-  version: 'warning',
-  recovery: 'warning',
-  unsimulated: 'warning',
-  error: 'warning',
-  exit: 'warning',
-  denied: 'warning',
-}
+/** A summary that lacks room keeps the first kinds. */
+export const NOTE_KINDS = Object.keys({
+  denied: true, error: true, exit: true, recovery: true, sink: true, unsimulated: true, version: true,
+  call: true, crash: true, race: true, setting: true, wait: true,
+} satisfies Record<Note['kind'], true>) as readonly Note['kind'][]
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
 
@@ -73,16 +63,7 @@ function worstOf<N extends Note & Partial<CampaignNote>>(same: readonly N[]): N 
   return isSummed ? { ...worst, amount: same.reduce((sum, { amount }) => sum + amount, 0) } : worst
 }
 
-/** The notes that are not warnings, in words. */
-export const noteTexts = (notes: readonly Note[] = []): string[] =>
-  notes.filter(({ kind }) => NOTE_LEVELS[kind] !== 'warning').map(noteText)
-
-export const warningTexts = (notes: readonly Note[] = []): string[] =>
-  notes.filter(({ kind }) => NOTE_LEVELS[kind] === 'warning').map(noteText)
-
-/** The warnings about one service, as lines for a terminal or a test. */
-export const warningsOn = (service: string, notes: readonly Note[] | undefined): string[] =>
-  warningTexts(notes).map(text => `warning: ${service}: ${text}`)
+export const noteTexts = (notes: readonly Note[] = []): string[] => notes.map(noteText)
 
 export function noteText(note: Note & Partial<CampaignNote>): string {
   const { kind, text, amount, isOfBaseline, trials, portableSeed: seed = note.seed } = note

@@ -6,7 +6,7 @@ import type { Note, SinkCounts } from '../../../checkers/contract.ts'
 import type { SinkCoverage } from '../../../checkers/sinks.ts'
 import { emptyTotals } from '../../../src/campaign/subjects/totals.ts'
 import { totalsSchema } from '../../../src/campaign/fleet/result-schemas.ts'
-import { addNotes, mergeNotes, warningTexts } from '../../../src/trial/users/notes.ts'
+import { addNotes, mergeNotes, noteTexts } from '../../../src/trial/users/notes.ts'
 import { addSinkCounts, sinkLines } from '../../../src/trial/users/sink-counts.ts'
 import { mergeCoverage } from '../../../src/trial/users/sink-coverage.ts'
 
@@ -79,7 +79,7 @@ it('sums the errors of each place, in every order', () => {
         { sink: 'a', amount: 12, trials: 3, seed: 's0' },
         { sink: 'b', amount: 1, trials: 1 },
       ])
-      expect(warningTexts(merged)[0]).toMatch(/^a, 12 times/)
+      expect(noteTexts(merged)[0]).toMatch(/^a, 12 times/)
     }),
   )
 })

@@ -6,7 +6,7 @@ import * as mysql from '../../../../src/service/databases/mysql/packets.ts'
 import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import { denialNotes } from '../../../../src/service/verdict/observation/notes.ts'
-import { warningTexts } from '../../../../src/trial/users/notes.ts'
+import { noteTexts } from '../../../../src/trial/users/notes.ts'
 import { LONG } from '../../../long.ts'
 import { trial } from '../../hosting/node/programs.ts'
 import { newServiceState, serviceRecordOf } from '../../records.ts'
@@ -84,7 +84,7 @@ describe('a single statement in MySQL', LONG, () => {
     const { notes, responses, runState } = await runSessions([...probes, 'insert into notes (value) values (7)'])
     const denied = mysql.errorPayload(1227, '42000', 'Access denied').toString('hex')
     expect([responses.split(denied).length - 1, notes]).toEqual([probes.length, [7]])
-    expect(warningTexts(denialNotes(serviceRecordOf(runState)))).toEqual([
+    expect(noteTexts(denialNotes(serviceRecordOf(runState)))).toEqual([
       expect.stringContaining('denied a statement with PERFORMANCE_SCHEMA (error 1227)'),
       expect.stringContaining('denied a statement with SHOW MASTER (error 1227)'),
     ])

@@ -18,7 +18,7 @@ import { hasStalled } from '../stalled-run.ts'
 import { commandOf } from '../../../../service/hosting/workload/command-workload.ts'
 import { reasonOf } from '../../../../trial/same-failure.ts'
 import type { ShrunkFailure } from '../../../../trial/shrink-failure.ts'
-import { mergeTrialNotes, NOTE_LEVELS } from '../../../../trial/users/notes.ts'
+import { mergeTrialNotes } from '../../../../trial/users/notes.ts'
 import { addSinkCounts } from '../../../../trial/users/sink-counts.ts'
 import { summaryOf, type TrialSummary } from '../../trial-summary.ts'
 import { type CampaignOutput, printStep } from '../../core/output.ts'
@@ -217,7 +217,7 @@ function totalsOf({ runs, parallelRuns }: ProcessSubject) {
   const [firstSinkCounts, ...otherSinkCounts] = all.flatMap(({ sideEffects }) => sideEffects ?? [])
   // Notes about waits and early crashes are left out, because they would depend on the load of the machine.
   const notes = mergeTrialNotes(all.flatMap(one => one.notes ?? [])).filter(
-    ({ kind }) => kind === 'race' || NOTE_LEVELS[kind] === 'warning',
+    ({ kind }) => kind !== 'wait' && kind !== 'call' && kind !== 'crash',
   )
   return {
     ...(notes.length > 0 && { notes: maskedSentences(notes) }),
