@@ -55,11 +55,10 @@ const risksUnder = (names: readonly string[], command: string): Partial<Campaign
 }
 
 const places = Array.from({ length: 30 }, (_, at) => ({ place: `table bills_${at}`, reached: at, isRequired: at > 9 }))
-const kinds = NOTE_KINDS
 const CROWDED: Partial<CampaignTotals> = {
   sideEffects: { records: 29, places, steps: { checked: 29, refused: 4 }, unchecked: ['refunds'], unfed: ['retries'] },
   faultsAtWork: { kill: 3, 'move-leader': 0, 'database-outage': 0 },
-  notes: kinds.map(kind => ({ kind, amount: 1, trials: 1, text: 'a long sentence '.repeat(9) })),
+  notes: NOTE_KINDS.map(kind => ({ kind, amount: 1, trials: 1, text: 'a long sentence '.repeat(9) })),
 }
 
 it.each([0, 1, 3, 12])('a crowded pass names each of its %i risks within eight lines', length => {
@@ -67,12 +66,12 @@ it.each([0, 1, 3, 12])('a crowded pass names each of its %i risks within eight l
   const screen = screenOf({ ...CROWDED, ...risksUnder(names, `trial replay ${'t'.repeat(900)}`) }, { passes: PASSES })
   expect(screen.length, screen.join('\n')).toBeLessThanOrEqual(7)
   expect(screen.map(line => /^ {2}([a-z][a-z ]+?) {2}/.exec(line)?.[1]).filter(Boolean)).toEqual(
-    ['checked', 'not tested', length > 0 && 'risk', 'warning'].filter(Boolean),
+    ['checked', 'not tested', length > 0 && 'risk', 'note'].filter(Boolean),
   )
   const text = textOf(screen)
   expect(text).not.toMatch(OUR_TERMS)
   expect(text).toContain('8 planned faults (raise `seeds` to 45)')
-  const risks = / risk (.*) warning /.exec(text)?.[1]
+  const risks = / risk (.*) note /.exec(text)?.[1]
   for (const { name, describe } of CATALOGUE.slice(0, length))
     expect(
       [name, describe('').trim()].some(one => risks!.includes(one)),

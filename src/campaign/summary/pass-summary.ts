@@ -78,7 +78,7 @@ export function printPass(outcome: CampaignOutcome, options: PassOptions, output
   const ofCampaign = campaignFacts(outcome)
   const warnings = fieldOf(accepted.length + ofCampaign.length > 0 ? 'warning' : 'note', [
     ...accepted,
-    ...ofEach(name => noteFacts(name, outcome)),
+    ...NOTE_KINDS.flatMap(kind => ofEach(name => noteFacts(name, kind, outcome))),
     ...ofCampaign,
   ])
 
@@ -197,15 +197,13 @@ function riskField(risks: readonly CampaignRisk[], hasSeveral: boolean): Field {
 }
 
 /** A race that cannot occur is left out here, because it is a gap. */
-function noteFacts(name: string, outcome: CampaignOutcome): Fact[] {
-  const notes = notesIn(outcome.workloads[name]!).toSorted((a, b) => NOTE_KINDS.indexOf(a.kind) - NOTE_KINDS.indexOf(b.kind))
-  return [...groupBy(notes, ({ kind }) => kind)].flatMap(([kind, same]) => {
-    if (kind === 'race') return []
-    // Crashes and errors have their message in place of a sink.
-    const sinks = kind === 'exit' || kind === 'error' ? [] : same.flatMap(({ sink }) => sink ?? [])
-    const where = sinks.length === 0 ? '' : ` (${shortList(sinks, MAX_NAMED)})`
-    return { full: same.map(noteText).join('; '), brief: BRIEF_NOTES[kind] + where }
-  })
+function noteFacts(name: string, kind: Note['kind'], outcome: CampaignOutcome): Fact[] {
+  const notes = notesIn(outcome.workloads[name]!).filter(note => note.kind === kind)
+  if (kind === 'race' || notes.length === 0) return []
+  // Crashes and errors have their message in place of a sink.
+  const sinks = kind === 'exit' || kind === 'error' ? [] : notes.flatMap(({ sink }) => sink ?? [])
+  const where = sinks.length === 0 ? '' : ` (${shortList(sinks, MAX_NAMED)})`
+  return [{ full: notes.map(noteText).join('; '), brief: BRIEF_NOTES[kind] + where }]
 }
 
 const briefly = (lines: readonly string[], brief: string): Fact[] => lines.map(full => ({ full, brief }))

@@ -151,7 +151,7 @@ export const RUN_FORMS: readonly Form[] = [
       ),
       ...isolated(TYPED),
       [
-        `run --seed a --faults none ${CONDITIONS} ${TYPED}`,
+        `run --seed a --faults none --writes invoices ${CONDITIONS} ${TYPED}`,
         {
           ...REPORTING,
           // A value is only possible with its feed.
@@ -175,7 +175,7 @@ export const RUN_FORMS: readonly Form[] = [
         { '--writes mauve': /^file noted.*mauve/m, '--postgres': /^file noted.*postgres\w*:\/\//m },
       ],
       [
-        `${ONE_INSTANCE} --scenario 'kill before Produce invoices' --no-shrink --no-report -- node service.cjs`,
+        `${ONE_INSTANCE} --scenario 'kill before Produce invoices' --writes invoices --no-shrink --no-report -- node service.cjs`,
         { '--allow never-handled': /^FAIL never-handled/m },
       ],
     ],

@@ -80,10 +80,9 @@ function written(valid: Partial<TrialRecord> = {}): Readonly<Record<string, stri
   return Object.fromEntries(REPORTER_NAMES.map(name => [name, readFileSync(join(folder, name), 'utf8')]))
 }
 
-it('every reporter shows a warning', () => {
+it('every reporter shows a note, except those of annotations and coverage', () => {
   const files = written({ notes: [{ kind: 'sink', sink: 'table t', amount: 3, text: 'the advice' }] })
-  expect(REPORTER_NAMES.filter(name => !files[name]!.includes('the advice'))).toEqual(['lcov'])
-  expect(files['github']).toMatch(/^::warning .*the advice/m)
+  expect(REPORTER_NAMES.filter(name => !files[name]!.includes('the advice'))).toEqual(['github', 'lcov'])
 })
 
 it('Markdown has the exit code in its heading, and a sweep as a table', () => {
