@@ -15,8 +15,18 @@ export interface CampaignNote extends Note {
 
 /** A summary that lacks room keeps the first kinds. */
 export const NOTE_KINDS = Object.keys({
-  denied: true, error: true, exit: true, recovery: true, sink: true, unsimulated: true, version: true,
-  call: true, crash: true, race: true, setting: true, wait: true,
+  denied: true,
+  error: true,
+  exit: true,
+  recovery: true,
+  sink: true,
+  unsimulated: true,
+  version: true,
+  call: true,
+  crash: true,
+  race: true,
+  setting: true,
+  wait: true,
 } satisfies Record<Note['kind'], true>) as readonly Note['kind'][]
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
