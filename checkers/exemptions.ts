@@ -82,7 +82,7 @@ export const STEP_EXEMPTIONS = {
       'Without faults, a sample has a result after an earlier step of its entity, and lacks it before that step.',
     limit:
       'The two lie in different partitions, and the service got the later one before it had finished the other. ' +
-      'The step keeps the results that it has in both orders.',
+      'The step keeps the results that it has in both orders, and its id misses no sink.',
     beyond: '`never-handled` or `wrong-state`. Within the limit it is a risk, unless `overtakingSteps` is stated',
   },
   filtered: {
@@ -169,7 +169,7 @@ export const VALUE_EXEMPTIONS = {
     limit:
       'The value is null only where it is null without faults. Two sinks that share it without faults still ' +
       'share it. A text still has the parts on which those runs agree and which come from the input.',
-    beyond: '`wrong-state`; `limits.mismatchedValues`',
+    beyond: '`wrong-state`; `limits.mismatchedValues`; unknown if nothing in a result can be compared',
   },
   ignored: {
     label: 'listed in `ignore`',

@@ -143,6 +143,10 @@ export const REASON_CODES = {
     'If the cache of a state store combines records, add a time or a random field to `ignore` of the sink, or ' +
       '[switch the cache off](../reference/real-processes.md#kafka-streams).',
   ],
+  'rows-vary': [
+    'A result has different rows in two runs without faults, so none of its values was compared.',
+    'If chance or the clock should decide its rows, add the printed entry to `sinks`.',
+  ],
   'indeterminate-step': [
     'A dead-lettered record or a failed request may have made some of its writes.',
     'Make these writes in one transaction.',

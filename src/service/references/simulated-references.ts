@@ -108,7 +108,8 @@ export class SimulatedReferences {
     const observed = async (run: Promise<ServiceRecord>) => observeRun(definition, await run)
     const serial = (input: 'baseline' | 'trial', changes: Partial<SerialInput>) => this.serial(runs, input, changes)
     const cached: typeof serial = async (input, changes) => {
-      const key = JSON.stringify([input === 'trial' && runs.inputKey(), changes])
+      // JSON leaves out a setting that is undefined, which only the defaults tell from one that is not changed.
+      const key = JSON.stringify([input === 'trial' && runs.inputKey(), { ...PATIENT, ...changes }])
       const run = recent.get(key) ?? (await serial(input, changes))
       recent.delete(key)
       recent.set(key, run)

@@ -17,6 +17,7 @@ import { findIdExemptions, withLateDeadLettersWithoutId } from './exemptions/id-
 import { checkedRunOf, idFindings, reportedSteps } from './ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
 import { findSerialViolations } from './ids/serial-violations.ts'
+import { findTimingLosses } from './ids/timing-losses.ts'
 import { findShortfalls } from './ids/topic-shortfalls.ts'
 import { topicsWithoutRole } from './exemptions/topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
@@ -132,8 +133,10 @@ async function compareWith(
   if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
   if (unnamed !== undefined) idComparison.unnamedDeadLetter = unnamed
   if (stateCheck !== 'unconfirmed-ids') {
-    const violations = await findSerialViolations(checkIds(trial, idComparison, sinks), references, sinks, allowed)
+    const steps = checkIds(trial, idComparison, sinks)
+    const violations = await findSerialViolations(steps, references, sinks, allowed)
     if (violations.length > 0) idComparison.serialViolations = violations
+    else Object.assign(idComparison, await findTimingLosses(steps, references, sinks, definition))
   }
   if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return idComparison
   const checkedRun = checkedRunOf(definition, trial, idComparison)

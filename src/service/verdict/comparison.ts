@@ -110,6 +110,7 @@ export type StateUnknown =
   | 'work-pending'
   | 'unaccounted-record'
   | 'after-finding'
+  | 'rows-vary'
 
 /** A step has fewer records in an intermediate topic than without faults. */
 export interface TopicShortfall {
@@ -140,6 +141,10 @@ export interface SerialViolation {
   readonly isLogin?: boolean
   /** The record changes nothing at all, and the `filtered` of its feed does not name it. */
   readonly isIgnored?: boolean
+  /** The step does change the sink if the same steps come in the same order at other times. */
+  readonly dependsOnTiming?: true
+  /** The step only misses the sink in an order in which it precedes this earlier record of its entity. */
+  readonly overtakes?: number
 }
 
 export interface ServiceComparison {
@@ -149,6 +154,8 @@ export interface ServiceComparison {
   readonly serialViolations?: readonly SerialViolation[]
   /** The id of a step that is a dead letter without faults too, although `filtered` does not name it. */
   readonly unnamedDeadLetter?: number
+  /** A step of the baseline loses a result by its timing, and no step of the trial does. The trial is unknown. */
+  readonly baselineLoss?: SerialViolation
   /** The ids of good steps that were wrongly dead-lettered: without faults, the service processes them. */
   readonly goodDeadLetters?: readonly number[]
   /** The requests that took effect and got a 4xx in this trial, but get a 2xx without faults. */

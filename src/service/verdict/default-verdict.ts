@@ -15,6 +15,7 @@ import { SKIPPED_BY_NEW_GROUP, skippedRecord } from './ids/record-findings.ts'
 import { countSinks } from './accounting/sink-counts.ts'
 import { sinkWarnings } from './accounting/sink-warnings.ts'
 import { stateFindings } from './state/state-findings.ts'
+import { whyTimingDecides } from './ids/timing-losses.ts'
 import { whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './exemptions/topics-without-role.ts'
 import {
@@ -65,7 +66,7 @@ export function defaultVerdict(checkedRun: CheckedRun, waitsForLateWork = true):
   const { baseline, state, shortfalls = [] } = comparison
   const isDefault = definition.defaultCheck
   const skipped = findingsIfAllSkipped(checkedRun)
-  const overtaking = overtakingFindingsAndRisks(checkedRun, comparison.exceptions)
+  const overtaking = overtakingFindingsAndRisks(checkedRun)
   const found = isDefault
     ? [...overtaking.findings, ...idFindings(checkedRun), ...(state ? stateFindings(state, sinks) : [])]
     : []
@@ -84,6 +85,7 @@ export function defaultVerdict(checkedRun: CheckedRun, waitsForLateWork = true):
     coded('sink-role-needed', whyRoleIsNeeded(checkedRun)) ??
     whyInputIsRefused(checkedRun) ??
     whyIncomplete(checkedRun) ??
+    coded('unaccounted-record', whyTimingDecides(comparison, sinks)) ??
     coded('late-repeat', lateRepeat.reason) ??
     coded('sink-role-needed', whyTopicLacksRecords(shortfalls, sinks))
   if (isDefault) partlyChecked ??= coded('unaccounted-record', whyAbsenceIsUnexplained(absences, isFaultFree))

@@ -8,6 +8,7 @@
  *
  * - ids/check-ids.ts: has each step left its id once in each sink?
  * - ids/serial-violations.ts: does each step change each of its results once, without faults?
+ * - ids/timing-losses.ts: does it do so with other timing too, and if it overtakes an earlier step of its entity?
  * - exemptions/id-exemptions.ts: is a missing id overwritten, only late, or declared?
  * - state/compare-state.ts: does a run without faults reach the same final state?
  * - acceptance/sink-accepts.ts: does the definition accept a loss or a repeat?

@@ -90,6 +90,29 @@ export function oppositeOrders(steps: readonly ObservedStep[]): readonly Order[]
   })
 }
 
+/**
+ * Sends the records partition by partition, in both directions. Requests keep their places, and no record passes a
+ * request that is part of an entity with records, because one may need the result of the other.
+ */
+export function byPartition(order: Order, steps: readonly ObservedStep[]): readonly Order[] {
+  const byId = new Map<number | undefined, ObservedStep>(steps.map(step => [step.id, step]))
+  const isRecord = (id: number | undefined): boolean => byId.get(id)?.record !== undefined
+  const besideRecords = new Set(
+    steps.flatMap(({ id, follows }) => (isRecord(id) ? [follows] : isRecord(follows) ? [id] : [])),
+  )
+  const queues = new Map(queuesOf(steps).flatMap((queue, at) => queue.map(({ id }) => [id, at] as const)))
+  let part = 0
+  const records = order.flatMap(step => {
+    if (isRecord(step.id)) return { step, part, queue: queues.get(step.id)! }
+    if (besideRecords.has(step.id)) part++
+    return []
+  })
+  return [1, -1].map(direction => {
+    const sorted = records.toSorted((a, b) => a.part - b.part || direction * (a.queue - b.queue))
+    return order.map(step => ({ ...(isRecord(step.id) ? sorted.shift()!.step : step), at: 0 }))
+  })
+}
+
 /** Whether the service had committed a step before it got the other one, so that no other order is possible. */
 export const isDoneBefore = (step: ObservedStep | undefined, { deliveries }: ObservedStep): boolean =>
   (step?.committedAt ?? Infinity) <= (deliveries[0] ?? -1)

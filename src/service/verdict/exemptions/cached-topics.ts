@@ -35,6 +35,10 @@ const changelogRecordsIn = ({ writes, groups = [] }: RunObservation): number =>
     .filter(({ sink }) => isTopic(sink) && isChangelog(parseSink(sink).name, groups))
     .reduce((sum, { recordCount = 1 }) => sum + recordCount, 0)
 
+/** Whether the cache of a state store has combined other records in two runs with the same steps. */
+export const differInChangelogs = (a: RunObservation, b: RunObservation): boolean =>
+  changelogRecordsIn(a) !== changelogRecordsIn(b)
+
 /**
  * Returns the cached topics. As proof of a cache, two runs without faults must differ in the number of records, both in
  * the topic and in the changelogs. If only the topic has fewer, the service has dropped them itself.
@@ -62,7 +66,7 @@ export async function findCachedTopics(
     [await references.quick(), atOnce],
     [await runs.baseline(), await runs.repeatedBaseline()],
   ] as const
-  if (pairs.flat().some(isFailedRun) || pairs.every(([a, b]) => changelogRecordsIn(a) === changelogRecordsIn(b)))
+  if (pairs.flat().some(isFailedRun) || !pairs.some(([a, b]) => differInChangelogs(a, b)))
     return []
   return suspects.flatMap(topic => {
     const rows = pairs.map(([a, b]): RowsPair => [rowsIn(a, topic), rowsIn(b, topic)])

@@ -1,9 +1,9 @@
 /**
- * Reports the steps (input records) that have lost a result by overtaking an earlier step of their entity. That is a
- * failure if the definition or the trial's conditions say that steps may overtake each other, and otherwise a risk.
+ * Reports the steps (input records) that have lost a result by overtaking an earlier step of their entity. Missing
+ * a whole sink is a failure. A sample that only changes a value is a risk, because the last writer may be meant to win,
+ * unless the definition or the trial's conditions say that steps may overtake each other.
  */
 import type { AllowedDamage } from '../../../../checkers/exemptions.ts'
-import type { IdExemptions } from '../comparison.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import { overtakingRecord } from '../ids/record-findings.ts'
@@ -13,11 +13,10 @@ import { defined } from '../../../base/assert.ts'
 const isFromSamples = ({ entity }: CheckedStep): boolean => entity !== undefined
 
 /** Returns a finding for each overtaking that the service must tolerate, and at most one risk for all the others. */
-export function overtakingFindingsAndRisks(
-  { definition, run, steps }: CheckedRun,
-  { overtaken: earlierIdByStep = {} }: IdExemptions,
-) {
-  const { bounds, off: disabledConditions } = definition.resolvedConditions
+export function overtakingFindingsAndRisks({ definition, run, steps, comparison }: CheckedRun) {
+  const { overtaken: earlierIdByStep = {} } = comparison.exceptions
+  const { bounds, off } = definition.resolvedConditions
+  if (off.includes('overtakingSteps') && run.mayOvertake !== true) return { findings: [], risks: [] }
   const mustTolerate = run.mayOvertake === true || 'overtakingSteps' in bounds
   const pairs = steps
     .filter(({ id }) => id in earlierIdByStep)
@@ -25,12 +24,10 @@ export function overtakingFindingsAndRisks(
       const earlier = steps.find(({ id }) => id === earlierIdByStep[step.id])
       return { step, earlier: defined(earlier, 'a step can only overtake a step of the same trial') }
     })
-  // The user's sample records show only one order, so another order may never occur in production. A user who writes
-  // the steps of an entity has put them into different topics on purpose, so overtaking always counts there.
-  const failingPairs = pairs.filter(({ step }) => mustTolerate || !isFromSamples(step))
-  const riskyPairs = disabledConditions.includes('overtakingSteps')
-    ? []
-    : pairs.filter(pair => !failingPairs.includes(pair))
+  // A user who writes the steps of an entity has put them into different topics on purpose. A sample is only `lost`
+  // despite its exemption if timing-losses.ts has found that it misses a whole sink.
+  const failingPairs = pairs.filter(({ step }) => mustTolerate || !isFromSamples(step) || step.outcome === 'lost')
+  const riskyPairs = pairs.filter(pair => !failingPairs.includes(pair))
   return {
     findings: failingPairs.map(({ step, earlier }) => overtakingRecord(step, earlier)),
     risks: riskyPairs.slice(0, 1).map(({ step, earlier }): AllowedDamage => ({

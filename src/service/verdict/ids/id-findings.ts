@@ -59,7 +59,8 @@ export function idFindings(checkedRun: CheckedRun): readonly UserFinding[] {
   const { definition, steps } = checkedRun
   const handled = othersHandledText(steps)
   const losses = steps.flatMap(step => {
-    if (step.outcome !== 'lost') return []
+    // overtaking-findings.ts reports a step that has lost its result by overtaking in the trial itself.
+    if (step.outcome !== 'lost' || step.exemption === 'overtaking') return []
     const finding = step.request === undefined ? lostRecord(step, checkedRun, handled) : lostRequest(step, checkedRun)
     if (finding === undefined) return []
     if (finding.anomaly === SKIPPED_BY_NEW_GROUP) return finding

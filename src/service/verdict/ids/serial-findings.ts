@@ -7,8 +7,9 @@ import type { UserFinding } from '../../../../workloads/user/scripts/finished-tr
 import { withoutCredentials } from '../../definition/sinks.ts'
 import type { CheckedStep } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
-import { repeatedRecord } from './record-findings.ts'
+import { overtakingRecord, repeatedRecord } from './record-findings.ts'
 import { repeatedRequest } from './request-findings.ts'
+import { UPSTREAM_WAITS } from './timing-losses.ts'
 
 const FILTER_INSTEAD =
   'If the service should ignore such records, select them in their feed with `filtered: ({ value }) => …`. If their content does not tell,'
@@ -20,7 +21,7 @@ export const subjectOf = ({ id, source, request }: CheckedStep): string =>
 export function missedWithoutFaults(
   loss: UserFinding,
   step: CheckedStep,
-  { comparison, sinks }: CheckedRun,
+  { comparison, sinks, steps }: CheckedRun,
 ): UserFinding | undefined {
   const all = comparison.serialViolations?.filter(({ effects }) => effects === 0) ?? []
   const own = all.filter(({ id }) => id === step.id)
@@ -29,7 +30,17 @@ export function missedWithoutFaults(
   const title = `${subjectOf(step)} does not change ${missed}, even without faults.`
   const others = `Other ${step.request === undefined ? 'records' : 'requests'} of ${step.source} change ${own.length > 1 ? 'them' : 'it'}.`
   const evidence = { ...serviceEvidence(loss), isWithoutFaults: true }
-  const { samples, isIgnored } = own[0]!
+  const { samples, isIgnored, dependsOnTiming, overtakes } = own[0]!
+  const earlier = steps.find(({ id }) => id === overtakes)
+  if (earlier !== undefined)
+    return {
+      ...loss,
+      title: `${subjectOf(step)} misses ${missed} if it overtakes record ${earlier.id} of topic ${earlier.source}.`,
+      because:
+        'A run without faults that reads the partitions one after the other shows that. If upstream waits until the ' +
+        `earlier record is handled, declare \`${UPSTREAM_WAITS}\`, which hides any such loss.`,
+      evidence: { ...evidence, ...serviceEvidence(overtakingRecord(step, earlier)), accept: '' },
+    }
   if (samples !== undefined) {
     const acceptInFeed = `filtered: [${samples.join(', ')}]`
     const because =
@@ -41,7 +52,12 @@ export function missedWithoutFaults(
   const hidden = own.every(({ isLogin }) => isLogin)
     ? "If it is a login, the role 'bookkeeping' declares that, and hides every missing or repeated call."
     : `${isIgnored === true ? FILTER_INSTEAD : 'If only some should,'} \`optional\` declares that, and hides any input that the service drops there without faults.`
-  return { ...loss, title, because: `${others} ${hidden}`, evidence: { ...evidence, accept: lines.join(', ') } }
+  const byTiming = dependsOnTiming && {
+    title: `${subjectOf(step)} misses ${missed} with some timing, even without faults.`,
+    because: `It does not if the same input comes in the same order at other times. ${hidden}`,
+  }
+  const accept = lines.join(', ')
+  return { ...loss, title, because: `${others} ${hidden}`, ...byTiming, evidence: { ...evidence, accept } }
 }
 
 export function repeatedWithoutFaults({ comparison, steps }: CheckedRun): readonly UserFinding[] {

@@ -141,6 +141,15 @@ export class SinkComparer {
     return this.models.get(sink)!
   }
 
+  /**
+   * Whether runs without faults agree on nothing in the sink. Rows that only a condition of this trial has changed do not
+   * count, as with a further day or partition: other trials compare them, and a declaration would end that.
+   */
+  hasVaryingRows(sink: string): boolean {
+    const { method, reason } = this.modelOf(sink)
+    return method === undefined && reason === 'varies' && !this.excluded.has(sink) && !this.moved.has(sink)
+  }
+
   /** Returns the rows without the columns that the model leaves out. A sink that holds no results has none. */
   comparedRowsOf(run: RunObservation, sink: string): readonly StateRow[] {
     const rows = this.rowsOf(run, sink)

@@ -4,6 +4,7 @@
  */
 import type { SinkCoverage } from '../../../../checkers/sinks.ts'
 import type { Mutable } from '../../../base/mutable.ts'
+import { listed } from '../../../base/text/words.ts'
 import { isSumColumn } from '../baseline/summed-fields.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
@@ -79,7 +80,7 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
   const references = [reference, ...state.inOtherOrders, ...state.withOtherSteps]
   const { partialRequests, unknown: ofRequests } = findPartialRequests(state)
   const unknown =
-    ofDifferences ?? ofRequests ?? whyLossMayBeHidden(state, written) ?? whyRepeatMayBeHidden(state, written)
+    ofDifferences ?? ofRequests ?? whyLossMayBeHidden(state, written) ?? whyRepeatMayBeHidden(state, written) ?? whyNotCompared(state, written)
   const copies = unknown === undefined ? copiesWithoutId(comparer, sinks, references, trial) : []
   const shiftedTimes = written.flatMap(sink => shiftedTimesIn(state, sink))
   const mismatches = findMismatches(comparer, sinks, [baseline, reference], trial)
@@ -148,6 +149,20 @@ function whyRepeatMayBeHidden(state: ComparedState, written: readonly string[]):
     return { code: 'unaccounted-record', text }
   }
   return undefined
+}
+
+/** A result whose rows differ even without faults could hold any value, so the definition must say that it may. */
+function whyNotCompared({ comparer, sinks, allowed }: ComparedState, written: readonly string[]): StateResult['unknown'] {
+  const varying = written.filter(sink => {
+    const { role, allowed: ofSink } = sinks.of(sink)
+    return role === 'result' && ![...allowed, ...ofSink].includes('wrong-state') && comparer.hasVaryingRows(sink)
+  })
+  if (varying.length === 0) return undefined
+  const lines = new Set(varying.map(sink => sinks.line(sink, { allowed: ['wrong-state'] })))
+  const text =
+    `two runs without faults leave different rows in ${listed(varying.map(withoutCredentials))}, so no value there ` +
+    `was compared. If that is intended, add to \`sinks\`: ${[...lines].join(', ')}, which leaves only the check of ids`
+  return { code: 'rows-vary', text }
 }
 
 /** Returns the times that have moved within the tolerance, unless the definition or a failed step excuses that. */

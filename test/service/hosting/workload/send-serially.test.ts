@@ -19,7 +19,11 @@ it('waits until all records that it sends at once are acknowledged', LONG, async
   })
   await runTrial(baselinePlan(workload, 12), workload)
   const [{ steps, writes }] = references.mock.calls[0]!
-  const atOnce = await references.mock.results[0]!.value.serial(commitOrder(steps, writes), 'at-once')
+  const { serial } = references.mock.results[0]!.value
+  // The cache must not take one for the other.
+  const patient = await serial(commitOrder(steps, writes), 'patient')
+  const atOnce = await serial(commitOrder(steps, writes), 'at-once')
+  expect(atOnce === patient).toBe(false)
   expect(steps.length).toBeGreaterThan(1)
   expect(atOnce.steps).toMatchObject(steps.map(() => ({ isAcknowledged: true })))
 })

@@ -221,7 +221,7 @@ describe('a service', () => {
     ],
     [
       'random routing',
-      { handle: ({ id }, world) => world.send(`lane-${world.random() % 2}`, id) },
+      { handle: ({ id }, world) => world.send(`lane-${world.random() % 2}`, id), allowed: ['wrong-state'] },
       SIX,
       { reason: 'varies', compared: [] },
     ],
@@ -230,6 +230,7 @@ describe('a service', () => {
       {
         handle: ({ id }, world) => world.put('cache', { key: id, at: world.now / 7 }),
         end: world => world.expire('cache', ({ at }) => world.now - 7 * Number(at) > 2e6),
+        sinks: { 'table cache': { allowed: ['wrong-state'] } },
       },
       SIX,
       { reason: 'varies', compared: [] },
