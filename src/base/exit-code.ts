@@ -23,7 +23,7 @@ export const EXIT_CODE_MEANINGS: Readonly<Record<number, string>> = {
     'unknown: a checker reached its limit, the history has too little evidence, an expected witness was not ' +
     'found, or `init` has no config that works',
   3: 'not deterministic: a replay differed, or a token did not reproduce its run',
-  4: 'no trial was selected or run, a campaign did not reach its required marks, or merged reports lack trials',
+  4: 'no trial was selected or run, a campaign did not reach its required runs or marks, or merged reports lack trials',
   64: 'bad arguments, configuration or input',
   70: 'internal error of the harness',
   74: 'a file or standard output could not be written, for example on a full disk; the findings are still printed',

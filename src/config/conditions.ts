@@ -50,7 +50,7 @@ export interface ConditionOptions {
   readonly awkwardTexts?: boolean
   /** The records of each key must take effect in the order of their partition. */
   readonly ordered?: boolean
-  /** A sample that is a step of an entity overtakes an earlier step in another topic or partition. */
+  /** A step of an entity overtakes an earlier one in another partition. Missing a sink then fails, unless this is `false`. */
   readonly overtakingSteps?: boolean
   /** Upstream sends some events twice, with the same key, value and headers. */
   readonly repeatedEvents?: boolean

@@ -6,6 +6,21 @@ import type { Micros, Millis } from '../base/time.ts'
 import type { PlanOperation } from './workload.ts'
 import type { InjectedResponse } from '../base/failure-response.ts'
 
+/** The errors that `refuse` can return in place of the usual one. plan/sweep/refusals.ts says at which requests. */
+export const REFUSAL_ERRORS = [
+  'deadlock',
+  'statement-timeout',
+  'serialization-failure',
+  'SQLITE_BUSY',
+  'conflict',
+  'unavailable',
+  'full',
+  'no-response',
+  'NOT_ENOUGH_REPLICAS',
+  'UNKNOWN_SERVER_ERROR',
+] as const
+export type RefusalError = (typeof REFUSAL_ERRORS)[number]
+
 export interface InjectionPoint {
   /** Such as `after Fetch orders`, `before OffsetCommit`, `before postgres COMMIT` or `after JoinGroup`. */
   readonly name: string
@@ -26,6 +41,8 @@ export interface InjectionPoint {
   readonly isInternal?: true | undefined
   /** Only of a call to an outside host: the responses that the definition lists for that host, possibly none. */
   readonly failureResponses?: readonly InjectedResponse[]
+  /** Only of a simulated service: the errors with which the sweep refuses the request too, beside the usual one. */
+  readonly errors?: readonly RefusalError[]
   /** Only of a Produce request. */
   readonly acks?: number | undefined
   /** The timeout of a Produce request, or the session timeout of a JoinGroup request. */

@@ -10,7 +10,7 @@ import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
 import { MergedFiles } from '../../src/campaign/merge-files.ts'
 import { type TrialSummary, withoutResult } from '../../src/campaign/subjects/trial-summary.ts'
 import { defineWorkload } from '../../src/index.ts'
-import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { emptyFolder, ENTRY, removeFolders, trial as cli } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
@@ -23,7 +23,9 @@ const CASES: readonly (readonly [string, 'time' | 'complete', readonly Partial<T
   ['time ends the schedule', 'time', [BEFORE, BEFORE], false],
   ['time ends the search after it', 'time', [BEFORE, LAST], true],
   ['seeds shorten the schedule', 'complete', [BEFORE], true],
-  ['the workload has no required runs', 'time', [{}], true],
+  ['time ends the random trials of a workload without a sweep', 'time', [{}], false],
+  ['time ends them after the default number', 'time', Array.from({ length: 100 }, () => ({})), true],
+  ['seeds shorten them', 'complete', [{}], true],
   ['time ends a sweep of real processes', 'time', [{ kind: 'sweep', pass: { ...pass, cutShort: 'time' } }], false],
   ['rounds shorten that sweep', 'complete', [{ kind: 'sweep', pass: { ...pass, cutShort: 'rounds' } }], true],
 ]
@@ -63,4 +65,22 @@ it('a test does not pass on the one trial that its time allows', LONG, async () 
   })
   const options = { workload, brokers: 1, out: emptyFolder() }
   await expect(runTrials({ ...options, time: '1ms' })).rejects.toThrow('required runs of writer')
+})
+
+it.each([
+  [['--seeds', '1'], '99 of the usual 100 trials (raise --seeds)'],
+  [['--seeds', '2', '--shard', '1/2'], 'the trials of other shards (--shard)'],
+  [['--seeds', '1', '--faults', 'network'], 'the faults that you did not name'],
+  [['--seeds', '1', '--scenario', 'no fault'], 'the faults that you did not name'],
+])('the pass of a workload without a sweep says that %j has shortened it', LONG, async (flags, gap) => {
+  const cwd = emptyFolder()
+  writeFileSync(
+    join(cwd, 'trial.config.mjs'),
+    `import { defineWorkload } from ${JSON.stringify(ENTRY)}
+    const clients = { writer: async context => void (await context.producer().send({ topic: 'orders', value: 'a' })) }
+    const topics = [{ name: 'orders', partitions: 1 }]
+    export default { workloads: [defineWorkload({ name: 'writer', topics, clients, async nemesis() {} })] }`,
+  )
+  const { code, stdout } = await cli(cwd, 'run', '--seed', 'a', '--jobs', '1', ...flags)
+  expect([code, stdout]).toEqual([0, expect.stringContaining(gap)])
 })

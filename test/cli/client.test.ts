@@ -49,6 +49,12 @@ describe('trial client', () => {
     expect(await trial(project(), 'client', ...programs, '--faults', 'none')).toMatchObject({ code: 0 })
   })
 
+  it('does not pass if its time ends before its last experiment', LONG, async () => {
+    const flags = ['--producer', 'node main.mjs producer', '--faults', 'delay,move-leader', '--time', '1ms']
+    const { code, stdout } = await trial(project(), 'client', ...flags)
+    expect([code, stdout]).toEqual([4, expect.stringMatching(/^unknown: --time /m)])
+  })
+
   it('passes a consumer under all conditions that exits when its retries run out', NIGHTLY, async () => {
     const exits = ADAPTER.replace('if (!payload.restart) process', 'process')
     const all = 'backlog=300,kafkaOutage=10s,transactionMarkers,offsetGaps,logStartOffset,abortedRecords'

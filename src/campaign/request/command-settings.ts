@@ -34,11 +34,14 @@ export function checkScenario({ scenario }: GenerateOptions, workloads: readonly
     throw new TrialError('usage', 'the search that learns would vary the faults of --scenario', 'leave one of them out')
   if (
     !workloads.every(one => supports(one, 'deterministic')) &&
-    scenario.some(({ fault, nth, leaderOf, until }) => isClientFault(fault) || (nth ?? leaderOf ?? until) !== undefined)
+    scenario.some(
+      ({ fault, nth, leaderOf, until, error }) =>
+        isClientFault(fault) || (nth ?? leaderOf ?? until ?? error) !== undefined,
+    )
   )
     throw new TrialError(
       'usage',
-      '`isolate`, `skew-clock`, `nth`, `leaderOf` and `until` of a scenario are for simulated services',
+      '`isolate`, `skew-clock`, `nth`, `leaderOf`, `until` and `error` of a scenario are for simulated services',
       'a real process gets each fault at the first record that reaches its injection point',
     )
 }

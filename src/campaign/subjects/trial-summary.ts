@@ -89,7 +89,7 @@ export interface TrialSummary extends CampaignJob {
   readonly scheduleLength?: number
   /** The trial belongs to a campaign that is longer than the default, and comes after the first `scheduleLength`. */
   readonly isAfterSchedule?: true
-  /** True if the schedule has required trials after this one. Absent for a workload that has none. */
+  /** True if the schedule has required trials after this one. Absent if all its trials are random. */
   readonly isBeforeLastRequired?: boolean
   /** The trial has run a share of the probes of a simulated service. */
   readonly hasProbes?: true

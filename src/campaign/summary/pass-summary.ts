@@ -4,6 +4,7 @@
  */
 import type { Note } from '../../../checkers/contract.ts'
 import { sourceText } from '../../../checkers/known-source.ts'
+import { findWorkload } from '../../../workloads/index.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { inTurns } from '../../base/in-turns.ts'
 import { shortList } from '../../base/text/short-list.ts'
@@ -12,6 +13,7 @@ import { type CampaignOutcome, clusterBugLines } from '../campaign-outcome.ts'
 import { type CampaignRisk, distinctRisks } from '../campaign-risks.ts'
 import { campaignWarnings, scheduleRemedy } from '../campaign-warnings.ts'
 import { namingOf } from '../setting-names.ts'
+import { DEFAULT_TRIALS } from '../subjects/simulation/campaign-length.ts'
 import { notesIn } from '../subjects/totals.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 import { NOTE_KINDS, noteText } from '../../trial/users/notes.ts'
@@ -70,6 +72,7 @@ export function printPass(outcome: CampaignOutcome, options: PassOptions, output
   const untested = fieldOf('not tested', [
     ...trialsLeftOut(outcome),
     ...(switchedOff.length === 0 ? [] : [fact(switchedOff.join(', '), 'switched off by your options')]),
+    ...(switchedOff.length === 0 ? randomTrialsLeftOut(outcome) : []),
     ...absentFaults(outcome),
     ...ofEach(name => [...faultsLeftOut(name, outcome), ...gapsOf(name, outcome)]),
   ])
@@ -142,6 +145,17 @@ function trialsLeftOut(outcome: CampaignOutcome): Fact[] {
     ...(idle.length === 0 ? [] : [fact(`${shortList(idle, MAX_NAMED)}, without a trial`, remedy)]),
     ...(totals.unknown === 0 ? [] : [fact(`${count(totals.unknown, 'trial')} without a verdict`)]),
   ]
+}
+
+/** A workload of the user may have no sweep, or a whole one, and still lack trials of a default campaign. */
+function randomTrialsLeftOut(outcome: CampaignOutcome): Fact[] {
+  const { workloads, properties = {}, campaign } = outcome
+  const named = namingOf(outcome)
+  const own = Object.keys(workloads).filter(name => name in properties && findWorkload(name) === undefined)
+  if (own.length === 0 || own.some(name => faultsLeftOut(name, outcome).length > 0)) return []
+  if (campaign.shard !== null) return [fact(`the trials of other shards (${named('shard')})`)]
+  const left = DEFAULT_TRIALS - (campaign.trials ?? Infinity)
+  return left > 0 ? [fact(`${left} of the usual ${DEFAULT_TRIALS} trials (raise ${named('seeds')})`)] : []
 }
 
 /** The remedy stays in the brief wording, because it closes most other gaps as well. */

@@ -1,6 +1,6 @@
 /** Tests a client library, and prints its failures as they come, the faults that were tried, and its verdict. */
 import { sweepPage } from '../../../reports/html/campaign-html.ts'
-import type { ExitCode } from '../../base/exit-code.ts'
+import { ExitCode } from '../../base/exit-code.ts'
 import type { OutcomeCase } from '../../base/outcome.ts'
 import { count } from '../../base/text/words.ts'
 import type { Conditions } from '../../config/conditions.ts'
@@ -62,8 +62,9 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
     output.style(COLORS[verdict], [reasonLine({ reason: summary, reasonCode }), ...incompleteSweep(sweep)].join('; ')),
   )
   const failed = failures.map((one, at) => ({ ...failureCase(one), conditions: failedUnder[at] }))
+  const ofTime = sweep.cutShort === 'time' && reasonCode === 'ended-early' && { exitCode: ExitCode.NothingRun }
   const cases: OutcomeCase[] = [
-    ...(verdict === 'invalid' ? failed : [{ name, status: verdict, message, reasonCode }]),
+    ...(verdict === 'invalid' ? failed : [{ name, status: verdict, message, reasonCode, ...ofTime }]),
     ...(clusterBug === undefined ? [] : [{ ...failureCase(clusterBug), status: 'warning' } as const]),
     ...experimentCases(sweep, conditions),
     ...(verdict === 'valid' ? calls.map(call => ({ name: `call ${call}`, status: verdict })) : []),

@@ -62,6 +62,7 @@ export interface FaultSetting extends FaultTimes {
 
 interface Aim extends FaultSetting, Pick<AimedFault, 'leaderOf'> {
   readonly response?: AimedFault['response']
+  readonly error?: AimedFault['error']
   readonly point: InjectionPoint
   readonly nth: number
   /** `nth` counts only the messages for this record or entity. */
@@ -167,11 +168,11 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   },
 
   refuse(aim) {
-    const { point, instances, response, outageMs = REFUSAL_MS } = aim
+    const { point, instances, outageMs = REFUSAL_MS } = aim
     // Kafka and HTTP errors are injected on the client side, in every instance, since any may get the record.
     const isOfClients = point.protocol === 'kafka' || point.protocol === 'http'
     const targets = isOfClients ? instances.map(host => ({ host })) : [point.protocol === 'sqlite' ? SENDER : RECEIVER]
-    return targets.map(target => ({ when: atPoint(aim), action: refusalOf(point, target, msToUs(outageMs), response) }))
+    return targets.map(target => ({ when: atPoint(aim), action: refusalOf(point, target, msToUs(outageMs), aim) }))
   },
 
   delay: aim => delay(aim, msToUs(aim.outageMs ?? DELAY_MS)),

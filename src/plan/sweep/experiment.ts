@@ -1,6 +1,6 @@
 /** An experiment feeds a few records to a service, and injects faults at injection points. */
 import type { ExperimentFault } from './fault-catalogue.ts'
-import type { Aim } from '../../config/injection-point.ts'
+import type { Aim, RefusalError } from '../../config/injection-point.ts'
 import { type InjectedResponse, responseText } from '../../base/failure-response.ts'
 
 export interface AimedFault extends Aim {
@@ -13,14 +13,17 @@ export interface AimedFault extends Aim {
   readonly until?: string
   /** What `refuse` responds to an HTTP call, in place of 503. */
   readonly response?: InjectedResponse
+  /** The error of `refuse`, in place of the usual one for its request. */
+  readonly error?: RefusalError
 }
 
 /** The faults of an experiment, possibly none. Each fault waits until the previous one has been injected. */
 export type Experiment = readonly AimedFault[]
 
-const stepText = ({ fault, point, sample, until, response }: AimedFault): string =>
+const stepText = ({ fault, point, sample, until, response, error }: AimedFault): string =>
   `${fault} ${point}${sample === undefined ? '' : ` of sample ${sample}`}` +
   (until === undefined ? '' : ` until ${until}`) +
+  (error === undefined ? '' : ` with ${error}`) +
   (response === undefined ? '' : ` with ${responseText(response)}`)
 
 /** Describes an experiment, for example as `kill before OffsetCommit`. */

@@ -3,8 +3,8 @@ import type { ActionOf } from '../../nemesis/fault.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Target } from '../../nemesis/target.ts'
 import type { DatabaseName } from '../../config/databases.ts'
-import type { InjectionPoint } from '../../config/injection-point.ts'
-import type { InjectedResponse } from '../../base/failure-response.ts'
+import type { InjectionPoint, RefusalError } from '../../config/injection-point.ts'
+import type { AimedFault } from './experiment.ts'
 
 type Refusal = ActionOf<'sql-error' | 'store-error' | 'http-error' | 'broker-error'>
 type Choice = readonly [kind: Refusal['kind'], operation: Refusal['operation'], error: Refusal['error']]
@@ -14,9 +14,11 @@ export function refusalOf(
   step: InjectionPoint,
   target: Target,
   durationUs: Micros,
-  response?: InjectedResponse,
+  { response, error: named }: { readonly [Field in 'response' | 'error']?: AimedFault[Field] | undefined } = {},
 ): Refusal {
-  const [kind, operation, error] = choiceFor(step)
+  const [kind, usualOperation, usualError] = choiceFor(step)
+  const error = named ?? usualError
+  const operation = (named && OPERATIONS[named]) ?? usualOperation
   const { scope } = step
   return {
     kind,
@@ -25,12 +27,53 @@ export function refusalOf(
     ...(response !== undefined && { error: 'response', response }),
     ...(scope !== undefined && { scope }),
     target,
-    once: false,
+    // A process waits for the first call that gets no response, so its retry comes long after the fault.
+    once: named === 'no-response',
     durationUs,
   }
 }
 
-/** All these errors are immediate. An error after a timeout would leave time for only a few retries. */
+/** A server returns these errors only for some of the requests of an injection point. */
+const OPERATIONS: Partial<Record<RefusalError, Refusal['operation']>> = {
+  'serialization-failure': 'isolated-write',
+  SQLITE_BUSY: 'sqlite-lock',
+  NOT_ENOUGH_REPLICAS: 'produce-all',
+}
+
+/**
+ * Returns the errors that the manual lists for such a request, apart from the usual one and from a lost connection,
+ * which is the fault `cut`. A service may retry one error, and take another for a duplicate or for bad input.
+ * @param hasIsolatedWrites the service writes at REPEATABLE READ or SERIALIZABLE
+ */
+export function furtherErrorsAt(point: InjectionPoint, hasIsolatedWrites: boolean): readonly RefusalError[] {
+  const { protocol, kind, acks, endsTransaction, inTransaction } = point
+  if (endsTransaction === true) return []
+  const when = (applies: boolean, error: RefusalError): readonly RefusalError[] => (applies ? [error] : [])
+  switch (protocol) {
+    case 'http':
+      return ['no-response']
+    case 'kafka':
+      return [...when(kind === 'commit', 'UNKNOWN_SERVER_ERROR'), ...when(acks === -1, 'NOT_ENOUGH_REPLICAS')]
+    case 'database':
+      return []
+    case 'postgres':
+      if (kind !== 'write') return ['statement-timeout']
+      return [
+        'deadlock',
+        'statement-timeout',
+        ...when(hasIsolatedWrites && inTransaction !== undefined, 'serialization-failure'),
+      ]
+    case 'sqlite':
+      // After its first write, a transaction holds the lock.
+      return when(inTransaction !== 'other', 'SQLITE_BUSY')
+    default:
+      if (kind !== 'write') return []
+      // Outside a transaction, MongoDB retries a conflict by itself.
+      return [...when(protocol !== 'mongodb' || inTransaction !== undefined, 'conflict'), 'unavailable', 'full']
+  }
+}
+
+/** The usual errors are immediate. An error after a timeout would leave time for only a few retries. */
 function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice {
   switch (protocol) {
     case 'http':

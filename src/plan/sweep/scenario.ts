@@ -5,7 +5,7 @@ import { count, fits, type Schema, text, wholeWithin } from '../../base/schema.t
 import { oneOf } from '../../base/setting-values.ts'
 import { shownValue } from '../../base/text/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { InjectionPoint } from '../../config/injection-point.ts'
+import { type InjectionPoint, REFUSAL_ERRORS, type RefusalError } from '../../config/injection-point.ts'
 import { ApiKey, type ApiName } from '../../kafka/protocol/api-keys.ts'
 import { type AimedFault, type Experiment, experimentText } from './experiment.ts'
 import {
@@ -16,6 +16,7 @@ import {
   type FaultName,
   faultNamed,
 } from './fault-catalogue.ts'
+import { furtherErrorsAt } from './refusals.ts'
 import {
   type FailureResponse,
   injectedResponse,
@@ -65,6 +66,8 @@ export interface ScenarioStep {
    * @default { status: 503 }
    */
   readonly response?: FailureResponse
+  /** The error of `refuse`, in place of the usual one. Not for a `command`. */
+  readonly error?: RefusalError
 }
 
 const FIELDS: Readonly<Record<keyof ScenarioStep, Schema>> = {
@@ -78,10 +81,12 @@ const FIELDS: Readonly<Record<keyof ScenarioStep, Schema>> = {
   partition: z.optional(count),
   // `responseProblem` says more exactly what is wrong.
   response: z.unknown(),
+  error: z.optional(text),
 }
 const COMMITS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit', 'EndTxn']
 const EXAMPLE = "for example { after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' }"
 const UNTIL_EXAMPLE = "for example { fault: 'pause', before: 'EndTxn', until: 'after InitProducerId' }"
+const ERROR_EXAMPLE = "for example 'refuse before postgres INSERT bills with deadlock'"
 const RESPONSE_EXAMPLE = `for example 'refuse before POST /pay with 401', or end it in 'with 200 {"ok":false}'`
 /** Matches the text of each step. A JSON string in the body of a response may contain the separator. */
 const STEP = /(?:^|, then )((?:"(?:[^"\\]|\\.)*"|(?!, then ).)*)/gs
@@ -94,6 +99,7 @@ export const scenarioSchema = z.array(
     sample: z.optional(wholeWithin(1)),
     until: z.optional(text),
     response: z.optional(injectedResponseSchema),
+    error: z.optional(z.literal(REFUSAL_ERRORS)),
     nth: z.optional(wholeWithin(1)),
     leaderOf: z.optional(z.object({ topic: text, partition: count })),
   }),
@@ -120,6 +126,8 @@ export function scenarioOf(given: string | readonly ScenarioStep[]): Experiment 
 function stepOfText(text: string): ScenarioStep {
   const [, step, status = '', body] = /^(.*?) with +(\S+)(?: +(.+))?$/s.exec(text.trim()) ?? []
   if (step === undefined) return stepWithoutResponse(text)
+  if (body === undefined && /^[a-z]/i.test(status))
+    return { ...stepWithoutResponse(step), error: status as RefusalError }
   return { ...stepWithoutResponse(step), response: responseOfText(status, body) }
 }
 
@@ -157,7 +165,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
   for (const [name, schema] of Object.entries(FIELDS))
     if (!fits(schema, given[name]))
       refuse(`has ${name}: ${shownValue(given[name])}`, name === 'until' ? UNTIL_EXAMPLE : EXAMPLE)
-  const { before, after, until, nth, sample, leaderOf, partition, response } = step
+  const { before, after, until, nth, sample, leaderOf, partition, response, error } = step
   if ((before === undefined) === (after === undefined)) refuse('needs either `before` or `after`')
   const fault = faultNamed(oneOf<FaultName | 'crash'>('fault', step.fault, [...SIMULATED_FAULT_NAMES, 'crash']))
   const point = pointOfName(before === undefined ? `after ${after}` : `before ${before}`)
@@ -185,6 +193,18 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
     refuse('has a response, which only `refuse` of an HTTP call takes', RESPONSE_EXAMPLE)
   const problem = response === undefined ? undefined : responseProblem(response)
   if (problem !== undefined) refuse(`has a response ${problem}`, RESPONSE_EXAMPLE)
+  if (error !== undefined && (fault !== 'refuse' || response !== undefined))
+    refuse('has an error, which only `refuse` without a response takes', ERROR_EXAMPLE)
+  // The name of a request does not show its `acks` or its transaction.
+  const errors = furtherErrorsAt(
+    { ...point, ...(isProduce(point) && { acks: -1 }), inTransaction: 'first-write' },
+    true,
+  )
+  if (error !== undefined && !errors.includes(error))
+    refuse(
+      `cannot refuse ${point.name} with ${shownValue(error)}`,
+      errors.length === 0 ? 'leave out the error' : `name ${errors.join(', ')}, or no error`,
+    )
   return {
     fault,
     point: point.name,
@@ -192,9 +212,12 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
     ...(sample !== undefined && { sample }),
     ...(nth !== undefined && { nth }),
     ...(response !== undefined && { response: injectedResponse(response) }),
+    ...(error !== undefined && { error }),
     ...(leaderOf !== undefined && { leaderOf: { topic: leaderOf, partition: partition ?? 0 } }),
   }
 }
+
+const isProduce = ({ name }: InjectionPoint): boolean => name.startsWith('before Produce')
 
 const isRefusable = ({ name, kind }: InjectionPoint): boolean =>
   kind === 'start' ? name === 'before FindCoordinator' : kind !== 'fetch' && !name.startsWith('before EndTxn')

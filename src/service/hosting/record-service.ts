@@ -45,6 +45,7 @@ export function recordService(ended: RunRecord, runState: ServiceState, { hide, 
       tokenLifetimesMs: [...runState.obtainedCredentials.lifetimesMs],
       longestWait: runState.delayedCalls.longest,
     },
+    hasIsolatedWrites: runState.dependencies.used.has('isolated-write'),
     expiredSegments: runState.expiredSegments,
     reducedConditions: runState.reducedConditions,
     coverage: {

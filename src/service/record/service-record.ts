@@ -41,6 +41,8 @@ export interface ServiceRecord extends UserRecord {
   readonly traffic: TrafficRecord | undefined
   readonly activity: ActivityRecord
   readonly calls: CallsRecord
+  /** A service has written at REPEATABLE READ or SERIALIZABLE, where PostgreSQL may return a serialization failure. */
+  readonly hasIsolatedWrites: boolean
   readonly expiredSegments: readonly ExpiredSegment[]
   /** The conditions that have fallen short of the plan, with the value that they really had. 0 stands for no effect. */
   readonly reducedConditions: { readonly [Name in ConditionName]?: number }

@@ -25,6 +25,7 @@ import { closedGuards } from '../hosting/coverage/closed-guards.ts'
 import type { InputOperation } from '../../config/input.ts'
 import { withAims } from '../hosting/injection/aimed-input.ts'
 import { withFailureResponses } from '../definition/failure-responses.ts'
+import { furtherErrorsAt } from '../../plan/sweep/refusals.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { CoverageRecord, ServiceRecord } from '../record/service-record.ts'
 import type { ServiceRuns, ServiceSettings } from './service-settings.ts'
@@ -67,6 +68,7 @@ export class SimulatedReferences {
   private readonly recent = new Map<string, RunObservation>()
   private coverage: RunCoverage | undefined = undefined
   private survey: PointSurvey | undefined = undefined
+  private hasIsolatedWrites = false
   /** Which calls in the user's code have written in the baseline. */
   callsInCode: CoverageRecord['calls'] | undefined = undefined
 
@@ -89,7 +91,8 @@ export class SimulatedReferences {
     }
     const bySteps = new Map<InputOperation, StepPoint[]>()
     const { points: surveyed, commitsByTimer } = this.survey!.result(hide, namerOf, bySteps)
-    const points = withFailureResponses(surveyed, this.definition, ({ name, scope }) => {
+    const withErrors = surveyed.map(point => ({ ...point, errors: furtherErrorsAt(point, this.hasIsolatedWrites) }))
+    const points = withFailureResponses(withErrors, this.definition, ({ name, scope }) => {
       // A surveyed point lacks its scope if the host is a secret.
       const origin = scope ?? [...bySteps.values()].flat().find(point => point.name === name)?.scope
       return baseline.outsideOrigins?.find(outside => outside === origin)
@@ -169,6 +172,7 @@ export class SimulatedReferences {
       return this.baseline(runs)
     }
     this.survey = survey
+    this.hasIsolatedWrites = record.hasIsolatedWrites
     this.coverage = coverage
     this.callsInCode = record.coverage.calls
     return (this.shared.baseline = run)

@@ -2,6 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { byPartition } from '../../../src/service/verdict/baseline/commit-order.ts'
+import { LONG } from '../../long.ts'
+import { findingsOf, ticketJoin } from '../ticket-join.ts'
 import { memberOf, memberService, OVERTAKEN } from './member-service.ts'
 import {
   type Handler,
@@ -33,7 +35,8 @@ describe('a record that overtakes an earlier one of its entity', () => {
     const { findings } = await verdictOf(DROPS, upTo(6))
     expect(findings.map(({ title }) => title)).toEqual(
       [1, 3, 5].map(
-        n => `Record ${idOf(n)} of topic orders misses table devices if it overtakes record ${idOf(n - 1)} of topic orders.`,
+        n =>
+          `Record ${idOf(n)} of topic orders misses table devices if it overtakes record ${idOf(n - 1)} of topic orders.`,
       ),
     )
     expect(findings[0]).toMatchObject({
@@ -116,7 +119,10 @@ describe('a service that drops a record after a pause', () => {
 
 it('a result whose rows vary leaves the trial unknown, until the definition says so', async () => {
   const handle: Handler = ({ id }, world) => world.claim('inbox', id) && world.random() % 2 && world.send('sample', id)
-  const { outcome, whyPartlyChecked } = await verdictOf({ handle, sinks: { 'topic sample': { optional: true } } }, upTo(12))
+  const { outcome, whyPartlyChecked } = await verdictOf(
+    { handle, sinks: { 'topic sample': { optional: true } } },
+    upTo(12),
+  )
   expect([outcome, whyPartlyChecked]).toMatchObject([
     'unknown',
     {
@@ -126,4 +132,11 @@ it('a result whose rows vary leaves the trial unknown, until the definition says
   ])
   const sinks = { 'topic sample': { optional: true, allowed: ['wrong-state'] } } as const
   expect(await outcomeOf({ handle, sinks }, upTo(12))).toBe('valid')
+})
+
+it('a simulated join that drops an early line fails without any fault, and its twin passes', LONG, async () => {
+  const [finding] = await findingsOf(ticketJoin('drops-early'), [])
+  expect(finding).toMatchObject({ anomaly: 'never-handled', evidence: { overtaken: { topic: 'tickets' } } })
+  expect(await findingsOf(ticketJoin('drops-early', { conditions: { overtakingSteps: false } }), [])).toEqual([])
+  expect(await findingsOf(ticketJoin('none'), [])).toEqual([])
 })

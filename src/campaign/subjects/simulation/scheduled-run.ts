@@ -65,10 +65,13 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
     ...(work.covered.length > 0 && { pruned: work.covered.length }),
   }
   if (isOfService(context) && turn === 0) listSwitchedOff(context.list, context.workload)
-  const usual = options.endsWithSchedule ? turnsByDefault(job.index, workloads) : undefined
+  const share = turnsByDefault(job.index, workloads)
+  const usual = options.endsWithSchedule ? share : undefined
   // The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite.
-  const least = workload.kind === 'module' ? (usual ?? 0) : 0
+  const least = workload.kind === 'module' ? share : 0
   const own = hasSweptWork ? Math.max(least, schedule.trials.length) : usual
+  const hasOwnLength = hasServiceSchedule(options, workload) && hasSweptWork
+  const required = Math.max(schedule.trials.length, hasOwnLength ? least : share)
   return {
     entry,
     run: { seed: job.seed, choice, experiment },
@@ -77,7 +80,7 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
     // The first trial of a service does not know its bounds yet.
     isBeforeLastRequired:
       conditions !== undefined || hasSweptWork
-        ? (isFirst && conditions !== undefined) || turn + 1 < schedule.trials.length
+        ? (isFirst && conditions !== undefined) || turn + 1 < required
         : undefined,
     firstTierEnd: isSwept(options, workload) ? turnsFor(work.firstTier.length, generate) * workloads : undefined,
     lacksFaults: isSwept(options, workload) && !hasSweptWork && !hasRandomTrials(generate),

@@ -1,6 +1,6 @@
 /**
  * Kafka keeps no order between partitions, so a step of an entity may be handled before an earlier one. That can happen
- * in any trial. This condition makes it likely, and makes a result that is lost in this way a violation.
+ * in any trial. This condition makes it likely, and makes even a value that is lost in this way a violation.
  */
 import { inputGroups, isEntityStep } from '../../../config/input.ts'
 import { allAt, withChanged } from '../added-records.ts'

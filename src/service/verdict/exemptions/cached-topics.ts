@@ -66,8 +66,7 @@ export async function findCachedTopics(
     [await references.quick(), atOnce],
     [await runs.baseline(), await runs.repeatedBaseline()],
   ] as const
-  if (pairs.flat().some(isFailedRun) || !pairs.some(([a, b]) => differInChangelogs(a, b)))
-    return []
+  if (pairs.flat().some(isFailedRun) || !pairs.some(([a, b]) => differInChangelogs(a, b))) return []
   return suspects.flatMap(topic => {
     const rows = pairs.map(([a, b]): RowsPair => [rowsIn(a, topic), rowsIn(b, topic)])
     if (rows.every(haveSameLength) || !mayHoldLatestValues(rows, rows.flat(2))) return []

@@ -93,7 +93,10 @@ function reachedIn(run: RunObservation, sinks: Sinks) {
   const reached = locateSteps(run, sinks).map(step => {
     const kept = [...step.results].map(([sink, [effect]]) => effect!.seeded?.sink ?? sink)
     const others = [...step.deadLetters, ...(written.get(step.id) ?? []).map(({ sink }) => sinks.endpointOf(sink))]
-    const all = [...kept, ...others.filter(sink => sinks.of(sink).role !== 'bookkeeping' && !run.intermediate.has(sink))]
+    const all = [
+      ...kept,
+      ...others.filter(sink => sinks.of(sink).role !== 'bookkeeping' && !run.intermediate.has(sink)),
+    ]
     return [step.id, { required: needsResults(step) ? [...new Set(kept)] : [], all }] as const
   })
   return new Map(reached)
@@ -103,7 +106,8 @@ const lacks = (all: readonly string[], sink: string): boolean => !all.some(one =
 
 /** Compares two runs with the same steps. `lost` has the sinks that a step reaches only in the first, for no other. */
 function compareSinks(first: RunObservation, second: RunObservation, sinks: Sinks) {
-  const [before, after] = [reachedIn(first, sinks), reachedIn(second, sinks)]
+  const before = reachedIn(first, sinks)
+  const after = reachedIn(second, sinks)
   const gainedBy = (id: number) => (after.get(id)?.all ?? []).filter(sink => lacks(before.get(id)?.all ?? [], sink))
   const hasCache = differInChangelogs(first, second)
   const isRequired = (sink: string): boolean => {

@@ -80,7 +80,11 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
   const references = [reference, ...state.inOtherOrders, ...state.withOtherSteps]
   const { partialRequests, unknown: ofRequests } = findPartialRequests(state)
   const unknown =
-    ofDifferences ?? ofRequests ?? whyLossMayBeHidden(state, written) ?? whyRepeatMayBeHidden(state, written) ?? whyNotCompared(state, written)
+    ofDifferences ??
+    ofRequests ??
+    whyLossMayBeHidden(state, written) ??
+    whyRepeatMayBeHidden(state, written) ??
+    whyNotCompared(state, written)
   const copies = unknown === undefined ? copiesWithoutId(comparer, sinks, references, trial) : []
   const shiftedTimes = written.flatMap(sink => shiftedTimesIn(state, sink))
   const mismatches = findMismatches(comparer, sinks, [baseline, reference], trial)
@@ -152,7 +156,10 @@ function whyRepeatMayBeHidden(state: ComparedState, written: readonly string[]):
 }
 
 /** A result whose rows differ even without faults could hold any value, so the definition must say that it may. */
-function whyNotCompared({ comparer, sinks, allowed }: ComparedState, written: readonly string[]): StateResult['unknown'] {
+function whyNotCompared(
+  { comparer, sinks, allowed }: ComparedState,
+  written: readonly string[],
+): StateResult['unknown'] {
   const varying = written.filter(sink => {
     const { role, allowed: ofSink } = sinks.of(sink)
     return role === 'result' && ![...allowed, ...ofSink].includes('wrong-state') && comparer.hasVaryingRows(sink)

@@ -109,7 +109,7 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (context: FaultCo
     const isInjectedAtClient = message.protocol === 'kafka' || message.protocol === 'http'
     const hosts = isInjectedAtClient ? [...new Set([host, ...cluster.hostsOf(message.program)])] : [peer!]
     const hasGivenUp = reactions.watchForEnd()
-    inject(...hosts.map(one => refusalOf(message, { host: one }, UNTIL_HEALED, response)))
+    inject(...hosts.map(one => refusalOf(message, { host: one }, UNTIL_HEALED, { response })))
     release()
     await cluster.until(hasGivenUp, outageMs)
     for (const healedHost of hosts) cluster.applyInput(['heal', healedHost])

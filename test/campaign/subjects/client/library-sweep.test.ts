@@ -99,11 +99,11 @@ describe('the sweep of a library', () => {
     expect((await sweep([{ missedLength: 2 }], { only: [[kill, kill]] })).verdict).toBe('unknown')
   })
 
-  it.each([
-    [1, 'unknown'],
-    [2, 'valid'],
-  ])('with time for %i of its two kinds of fault is %s', async (timeMs, verdict) => {
-    expect(await sweep([], { faults: ['kill', 'cut'] }, timeMs)).toMatchObject({ verdict, sweep: { cutShort: 'time' } })
+  it.each([1, 2])('does not pass with time for %i experiments, even if each kind of fault is tried', async timeMs => {
+    expect(await sweep([], { faults: ['kill', 'cut'] }, timeMs)).toMatchObject({
+      verdict: 'unknown',
+      sweep: { cutShort: 'time' },
+    })
   })
 
   const GAPS = { offsetGaps: 1 }

@@ -16,7 +16,6 @@ import {
   type ExperimentResult,
   failuresOf,
   verdictOf,
-  whyBasicFaultsUntried,
 } from '../../process/sweep-results.ts'
 import type { ConsumerCall } from '../verifiable-protocol.ts'
 import type { LibraryPoint } from './library-cluster.ts'
@@ -152,8 +151,9 @@ export class LibrarySubject implements Subject<LibraryExperiment> {
       scheduler.unknown(coded('fault-not-fired', `${missed} of ${count(counted.length, 'fault')} did not fire`))
     const untried = scheduler.waiting.filter(isAimed).filter(one => one.length === 1)
     const isComplete = tried.length >= planned && this.planned !== undefined
-    if (ended === 'time' && only === undefined)
-      for (const reason of whyBasicFaultsUntried(tried, untried)) scheduler.unknown(reason)
+    // A slow machine must not pass what a fast one fails.
+    if (!isComplete && ended === 'time')
+      scheduler.unknown(coded('ended-early', '--time ended before all required runs: raise it, or leave it out'))
     else if (!isComplete)
       scheduler.unknown(
         coded('client-protocol', 'the runs ended before their experiments, although their checks found nothing'),

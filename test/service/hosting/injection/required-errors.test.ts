@@ -1,0 +1,59 @@
+/** The errors with which the sweep of a simulated service refuses each request, beside the usual one. */
+import { expect, it } from 'vitest'
+import { experimentText } from '../../../../src/plan/sweep/experiment.ts'
+import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
+import { furtherErrorsAt, refusalOf } from '../../../../src/plan/sweep/refusals.ts'
+import { pointOfName, scenarioOf } from '../../../../src/plan/sweep/scenario.ts'
+import type { InjectionPoint } from '../../../../src/config/injection-point.ts'
+import { INJECTED_ERRORS } from '../../../../src/simulator/api/injected-errors.ts'
+import { surveyPoints } from '../../../../src/trial/users/scenario-trial.ts'
+import { LONG } from '../../../long.ts'
+import { findingsOf, ticketJoin } from '../../ticket-join.ts'
+
+it.each<[string, Partial<InjectionPoint>, readonly string[]]>([
+  ['postgres INSERT a', {}, ['deadlock', 'statement-timeout']],
+  ['postgres INSERT a', { inTransaction: 'other' }, ['deadlock', 'statement-timeout', 'serialization-failure']],
+  ['postgres SELECT a', { kind: 'read' }, ['statement-timeout']],
+  ['postgres COMMIT', { endsTransaction: true }, []],
+  ['sqlite INSERT a', {}, ['SQLITE_BUSY']],
+  ['sqlite INSERT a', { inTransaction: 'other' }, []],
+  ['redis SET a', {}, ['conflict', 'unavailable', 'full']],
+  ['mongodb insert a', {}, ['unavailable', 'full']],
+  ['POST /pay', {}, ['no-response']],
+  ['Produce a', { acks: -1 }, ['NOT_ENOUGH_REPLICAS']],
+  ['Produce a', { acks: 1 }, []],
+  ['OffsetCommit', {}, ['UNKNOWN_SERVER_ERROR']],
+])('%s with %j gets %j, each of which a server returns there, and a scenario can name', (request, more, expected) => {
+  const point = { ...pointOfName(`before ${request}`), ...more }
+  const errors = furtherErrorsAt(point, true)
+  expect(errors).toEqual(expected)
+  for (const error of errors) {
+    const refusal = refusalOf(point, { host: 'a' }, 1, { error })
+    expect([refusal.error, INJECTED_ERRORS[error].operations]).toEqual([
+      error,
+      expect.arrayContaining([refusal.operation]),
+    ])
+    const experiment = [{ fault: 'refuse', point: point.name, error }] as const
+    expect(scenarioOf(experimentText(experiment))).toEqual(experiment)
+  }
+})
+
+it.each(['kill before postgres INSERT a with deadlock', 'refuse before OffsetCommit with deadlock'])(
+  'the scenario %s is rejected',
+  text => {
+    expect(() => scenarioOf(text)).toThrow(expect.objectContaining({ code: 'usage' }))
+  },
+)
+
+it('the sweep finds a service that swallows only a deadlock', LONG, async () => {
+  const workload = ticketJoin('40P01')
+  const { singles } = planSweep((await surveyPoints(workload)).points, { faults: ['refuse'], seed: '' })
+  const ofLines = singles.filter(([aimed]) => aimed!.point.includes('INSERT lines') && aimed!.sample === undefined)
+  const found = []
+  for (const one of ofLines) found.push([one[0]!.error, (await findingsOf(workload, one))[0]?.anomaly])
+  expect(found).toEqual([
+    [undefined, undefined],
+    ['deadlock', 'never-handled'],
+    ['statement-timeout', undefined],
+  ])
+})
