@@ -10,13 +10,21 @@ import type { InjectedResponse } from '../base/failure-response.ts'
 export const REFUSAL_ERRORS = [
   'deadlock',
   'statement-timeout',
+  'lock-timeout',
   'serialization-failure',
+  'terminated',
+  'too-many-connections',
   'SQLITE_BUSY',
+  'SQLITE_IOERR',
   'conflict',
   'unavailable',
   'full',
+  'too-many-clients',
   'no-response',
+  'MESSAGE_TOO_LARGE',
   'NOT_ENOUGH_REPLICAS',
+  'TOPIC_AUTHORIZATION_FAILED',
+  'GROUP_AUTHORIZATION_FAILED',
   'UNKNOWN_SERVER_ERROR',
 ] as const
 export type RefusalError = (typeof REFUSAL_ERRORS)[number]

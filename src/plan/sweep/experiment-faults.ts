@@ -5,7 +5,7 @@ import type { ActionOf, FaultAction, Occurrence, Target } from '../../nemesis/fa
 import { type Chain, RECEIVER, SENDER } from '../scenarios/services.ts'
 import type { AimedFault, Experiment } from './experiment.ts'
 import type { ExperimentFault } from './fault-catalogue.ts'
-import { refusalOf } from './refusals.ts'
+import { refusalOf, refusesConnection } from './refusals.ts'
 import { without } from '../../base/without.ts'
 
 /** Longer than the usual interval of automatic commits. */
@@ -172,7 +172,11 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     // Kafka and HTTP errors are injected on the client side, in every instance, since any may get the record.
     const isOfClients = point.protocol === 'kafka' || point.protocol === 'http'
     const targets = isOfClients ? instances.map(host => ({ host })) : [point.protocol === 'sqlite' ? SENDER : RECEIVER]
-    return targets.map(target => ({ when: atPoint(aim), action: refusalOf(point, target, msToUs(outageMs), aim) }))
+    const refusals = targets.map(target => ({
+      when: atPoint(aim),
+      action: refusalOf(point, target, msToUs(outageMs), aim),
+    }))
+    return [...refusals, ...(refusesConnection(aim.error) ? drop(aim) : [])]
   },
 
   delay: aim => delay(aim, msToUs(aim.outageMs ?? DELAY_MS)),

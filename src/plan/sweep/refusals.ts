@@ -33,43 +33,68 @@ export function refusalOf(
   }
 }
 
-/** A server returns these errors only for some of the requests of an injection point. */
+/** A server returns these errors for another operation than the usual error of their injection point. */
 const OPERATIONS: Partial<Record<RefusalError, Refusal['operation']>> = {
   'serialization-failure': 'isolated-write',
+  'too-many-connections': 'connect',
+  'too-many-clients': 'store-connect',
   SQLITE_BUSY: 'sqlite-lock',
   NOT_ENOUGH_REPLICAS: 'produce-all',
 }
 
+/** Such an error refuses a new connection, so the experiment must first end the one that is in use. */
+export const refusesConnection = (error: RefusalError | undefined): boolean =>
+  error === 'too-many-connections' || error === 'too-many-clients'
+
+interface Circumstances {
+  /** The service writes at REPEATABLE READ or SERIALIZABLE. */
+  readonly hasIsolatedWrites: boolean
+  /** It is the first request to its server. A pool makes connections for all of them alike. */
+  readonly isFirst: boolean
+}
+
+export const withFurtherErrors = <Point extends InjectionPoint>(points: readonly Point[], hasIsolatedWrites: boolean) =>
+  points.map((point): Point => {
+    const isFirst = point === points.find(one => one.protocol === point.protocol && one.name.startsWith('before'))
+    return { ...point, errors: furtherErrorsAt(point, { hasIsolatedWrites, isFirst }) }
+  })
+
 /**
- * Returns the errors that the manual lists for such a request, apart from the usual one and from a lost connection,
- * which is the fault `cut`. A service may retry one error, and take another for a duplicate or for bad input.
- * @param hasIsolatedWrites the service writes at REPEATABLE READ or SERIALIZABLE
+ * Returns the errors that docs/reference/faults.md lists for such a request, apart from the usual one, and from those
+ * of the faults `cut` and `delay`. A service may retry one error, and take another for a duplicate or for bad input.
  */
-export function furtherErrorsAt(point: InjectionPoint, hasIsolatedWrites: boolean): readonly RefusalError[] {
+export function furtherErrorsAt(point: InjectionPoint, { hasIsolatedWrites, isFirst }: Circumstances): RefusalError[] {
   const { protocol, kind, acks, endsTransaction, inTransaction } = point
-  if (endsTransaction === true) return []
-  const when = (applies: boolean, error: RefusalError): readonly RefusalError[] => (applies ? [error] : [])
+  const when = (applies: boolean, ...errors: RefusalError[]): RefusalError[] => (applies ? errors : [])
+  const isWrite = kind === 'write' && endsTransaction !== true
   switch (protocol) {
     case 'http':
       return ['no-response']
     case 'kafka':
-      return [...when(kind === 'commit', 'UNKNOWN_SERVER_ERROR'), ...when(acks === -1, 'NOT_ENOUGH_REPLICAS')]
+      return [
+        ...when(kind === 'commit', 'TOPIC_AUTHORIZATION_FAILED', 'GROUP_AUTHORIZATION_FAILED', 'UNKNOWN_SERVER_ERROR'),
+        ...when(isWrite, 'MESSAGE_TOO_LARGE', 'TOPIC_AUTHORIZATION_FAILED'),
+        ...when(isWrite && acks === -1, 'NOT_ENOUGH_REPLICAS'),
+      ]
     case 'database':
       return []
     case 'postgres':
-      if (kind !== 'write') return ['statement-timeout']
       return [
-        'deadlock',
-        'statement-timeout',
-        ...when(hasIsolatedWrites && inTransaction !== undefined, 'serialization-failure'),
+        ...when(isWrite, 'deadlock', 'terminated'),
+        ...when(endsTransaction !== true, 'statement-timeout', 'lock-timeout'),
+        ...when(isWrite && hasIsolatedWrites && inTransaction !== undefined, 'serialization-failure'),
+        ...when(isFirst, 'too-many-connections'),
       ]
     case 'sqlite':
       // After its first write, a transaction holds the lock.
-      return when(inTransaction !== 'other', 'SQLITE_BUSY')
+      return [...when(isWrite && inTransaction !== 'other', 'SQLITE_BUSY'), 'SQLITE_IOERR']
     default:
-      if (kind !== 'write') return []
-      // Outside a transaction, MongoDB retries a conflict by itself.
-      return [...when(protocol !== 'mongodb' || inTransaction !== undefined, 'conflict'), 'unavailable', 'full']
+      return [
+        // Outside a transaction, MongoDB retries a conflict by itself.
+        ...when(isWrite && (protocol !== 'mongodb' || inTransaction !== undefined), 'conflict'),
+        ...when(isWrite, 'unavailable', 'full'),
+        ...when(isFirst, 'too-many-clients'),
+      ]
   }
 }
 

@@ -198,7 +198,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
   // The name of a request does not show its `acks` or its transaction.
   const errors = furtherErrorsAt(
     { ...point, ...(isProduce(point) && { acks: -1 }), inTransaction: 'first-write' },
-    true,
+    { hasIsolatedWrites: true, isFirst: true },
   )
   if (error !== undefined && !errors.includes(error))
     refuse(

@@ -25,7 +25,7 @@ import { closedGuards } from '../hosting/coverage/closed-guards.ts'
 import type { InputOperation } from '../../config/input.ts'
 import { withAims } from '../hosting/injection/aimed-input.ts'
 import { withFailureResponses } from '../definition/failure-responses.ts'
-import { furtherErrorsAt } from '../../plan/sweep/refusals.ts'
+import { withFurtherErrors } from '../../plan/sweep/refusals.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { CoverageRecord, ServiceRecord } from '../record/service-record.ts'
 import type { ServiceRuns, ServiceSettings } from './service-settings.ts'
@@ -91,7 +91,7 @@ export class SimulatedReferences {
     }
     const bySteps = new Map<InputOperation, StepPoint[]>()
     const { points: surveyed, commitsByTimer } = this.survey!.result(hide, namerOf, bySteps)
-    const withErrors = surveyed.map(point => ({ ...point, errors: furtherErrorsAt(point, this.hasIsolatedWrites) }))
+    const withErrors = withFurtherErrors(surveyed, this.hasIsolatedWrites)
     const points = withFailureResponses(withErrors, this.definition, ({ name, scope }) => {
       // A surveyed point lacks its scope if the host is a secret.
       const origin = scope ?? [...bySteps.values()].flat().find(point => point.name === name)?.scope

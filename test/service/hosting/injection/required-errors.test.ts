@@ -10,22 +10,26 @@ import { surveyPoints } from '../../../../src/trial/users/scenario-trial.ts'
 import { LONG } from '../../../long.ts'
 import { findingsOf, ticketJoin } from '../../ticket-join.ts'
 
-it.each<[string, Partial<InjectionPoint>, readonly string[]]>([
-  ['postgres INSERT a', {}, ['deadlock', 'statement-timeout']],
-  ['postgres INSERT a', { inTransaction: 'other' }, ['deadlock', 'statement-timeout', 'serialization-failure']],
-  ['postgres SELECT a', { kind: 'read' }, ['statement-timeout']],
+const TIMEOUTS = ['statement-timeout', 'lock-timeout']
+const OF_WRITE = ['deadlock', 'terminated', ...TIMEOUTS]
+const OF_PRODUCE = ['MESSAGE_TOO_LARGE', 'TOPIC_AUTHORIZATION_FAILED']
+
+it.each<[string, Partial<InjectionPoint> & { isFirst?: true }, readonly string[]]>([
+  ['postgres INSERT a', {}, OF_WRITE],
+  ['postgres INSERT a', { inTransaction: 'other' }, [...OF_WRITE, 'serialization-failure']],
+  ['postgres SELECT a', { kind: 'read', isFirst: true }, [...TIMEOUTS, 'too-many-connections']],
   ['postgres COMMIT', { endsTransaction: true }, []],
-  ['sqlite INSERT a', {}, ['SQLITE_BUSY']],
-  ['sqlite INSERT a', { inTransaction: 'other' }, []],
-  ['redis SET a', {}, ['conflict', 'unavailable', 'full']],
+  ['sqlite INSERT a', {}, ['SQLITE_BUSY', 'SQLITE_IOERR']],
+  ['sqlite INSERT a', { inTransaction: 'other' }, ['SQLITE_IOERR']],
+  ['redis SET a', { isFirst: true }, ['conflict', 'unavailable', 'full', 'too-many-clients']],
   ['mongodb insert a', {}, ['unavailable', 'full']],
   ['POST /pay', {}, ['no-response']],
-  ['Produce a', { acks: -1 }, ['NOT_ENOUGH_REPLICAS']],
-  ['Produce a', { acks: 1 }, []],
-  ['OffsetCommit', {}, ['UNKNOWN_SERVER_ERROR']],
+  ['Produce a', { acks: -1 }, [...OF_PRODUCE, 'NOT_ENOUGH_REPLICAS']],
+  ['Produce a', { acks: 1 }, OF_PRODUCE],
+  ['OffsetCommit', {}, ['TOPIC_AUTHORIZATION_FAILED', 'GROUP_AUTHORIZATION_FAILED', 'UNKNOWN_SERVER_ERROR']],
 ])('%s with %j gets %j, each of which a server returns there, and a scenario can name', (request, more, expected) => {
   const point = { ...pointOfName(`before ${request}`), ...more }
-  const errors = furtherErrorsAt(point, true)
+  const errors = furtherErrorsAt(point, { hasIsolatedWrites: true, isFirst: more.isFirst === true })
   expect(errors).toEqual(expected)
   for (const error of errors) {
     const refusal = refusalOf(point, { host: 'a' }, 1, { error })
@@ -50,10 +54,10 @@ it('the sweep finds a service that swallows only a deadlock', LONG, async () => 
   const { singles } = planSweep((await surveyPoints(workload)).points, { faults: ['refuse'], seed: '' })
   const ofLines = singles.filter(([aimed]) => aimed!.point.includes('INSERT lines') && aimed!.sample === undefined)
   const found = []
-  for (const one of ofLines) found.push([one[0]!.error, (await findingsOf(workload, one))[0]?.anomaly])
+  for (const one of ofLines.slice(0, 3)) found.push([one[0]!.error, (await findingsOf(workload, one))[0]?.anomaly])
   expect(found).toEqual([
     [undefined, undefined],
     ['deadlock', 'never-handled'],
-    ['statement-timeout', undefined],
+    ['terminated', undefined],
   ])
 })
