@@ -111,7 +111,9 @@ export function printFaults(
   atWork: MarkCounts | undefined,
   output: SummaryOutput,
 ): void {
-  const points = table?.rows.filter(({ cells }) => cells.some(hasFired)).length ?? 0
+  // A refusal with another error has a row of its own.
+  const fired = table?.rows.flatMap(({ point, cells }) => (cells.some(hasFired) ? point.split(' with ')[0]! : []))
+  const points = new Set(fired).size
   const hits = Object.values(atWork ?? {}).reduce((sum, times) => sum + times, 0)
   const tried = [
     ...(points === 0 ? [] : [`${firedFaults(table).join(', ')} at ${count(points, 'injection point')}`]),

@@ -62,7 +62,7 @@ describe('the option `at`', () => {
   })
 
   it('passes with the fix, after a trial for each fault', NIGHTLY, async () => {
-    expect(await runTrials({ workload: fixed, at: 'POST /send' })).toMatchObject({ trials: 8, valid: 8 })
+    expect(await runTrials({ workload: fixed, at: 'POST /send' })).toMatchObject({ trials: 9, valid: 9 })
   })
 
   it('fails and lists the current requests if its own is gone', LONG, async () => {
