@@ -24,14 +24,14 @@ export interface StoredEntity {
 export type SendOperation = Extract<PlanOperation, { f: 'send' }>
 export type InputOperation = Extract<PlanOperation, { f: 'send' | 'request' }>
 
-/**
- * The position of a send's feed in the `feeds` of its service. Plans and the header `id` store it as `size`, because
- * only the records of other workloads have padding.
- */
-export const feedIndexOf = ({ size }: Pick<SendOperation, 'size'>): number => size
+/** The position of a send's feed in the `feeds` of its service. */
+export const feedIndexOf = ({ feedIndex = 0 }: Pick<SendOperation, 'feedIndex'>): number => feedIndex
 
-/** The field of a send for which `feedIndexOf` returns this index. */
-export const toFeed = (feedIndex: number): Pick<SendOperation, 'size'> => ({ size: feedIndex })
+/** The fields of a send to this feed. They also replace those of another feed. */
+export const toFeed = (feedIndex: number): Pick<SendOperation, 'size' | 'feedIndex'> => ({
+  size: 0,
+  feedIndex: feedIndex === 0 ? undefined : feedIndex,
+})
 
 /** The part of a user's workload that knows the contents of records and requests. */
 export interface WorkloadInput {

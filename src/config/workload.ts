@@ -78,7 +78,7 @@ export type Deployment = 'running' | 'first'
 
 /** An operation of a client. `at` counts from when the topics exist. */
 export type PlanOperation = { readonly id: number; readonly at: Micros; readonly client: string } &
-  /** `size`: bytes of padding in the payload, which a tombstone lacks. For a service, see `feedIndexOf`. */
+  /** `size`: bytes of padding in the payload, which a tombstone lacks. */
   (
     | {
         readonly f: 'send'
@@ -87,6 +87,8 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly key: string | null
         readonly size: number
         readonly tombstone?: true
+        /** Only for a user's service: the position of the topic in its `feeds`, unless it is the first. */
+        readonly feedIndex?: number | undefined
         /** Only for a user's service. */
         readonly broken?: BrokenKind
         /** Only for a user's service: its timestamp, and the times in its value, lie so far in the past. */

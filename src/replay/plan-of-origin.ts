@@ -19,6 +19,7 @@ import { buildBitsOf } from '../stored/migrations/releases.ts'
 import { mixString } from '../base/random.ts'
 import { ORIGIN_FORMAT, type SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { isService } from '../config/workload-kind.ts'
+import { withStoredSends } from '../stored/plans/stored-sends.ts'
 
 const defaultsOf = (workload: Workload): GenerateOptions => ({
   ...DEFAULT_GENERATE_OPTIONS,
@@ -63,7 +64,7 @@ export function originOf(
 
 /** Leaves out the fields that have no effect on the run. */
 export const planBitsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan): number =>
-  mixString(1, JSON.stringify(plan)) & 0xffff || 1
+  mixString(1, JSON.stringify(withStoredSends(plan))) & 0xffff || 1
 
 /**
  * The plan as the campaign ran it, before shrinking.

@@ -10,9 +10,10 @@ import type { Json } from '../../src/history/operation.ts'
 const EMPTY = new Uint8Array(0)
 
 export interface PayloadOf {
-  (id: number, key: string | null, size: number): string | Uint8Array | null
+  /** @param sizeOrFeed the `feedIndex` of a service's send, and the `size` of any other */
+  (id: number, key: string | null, sizeOrFeed: number): string | Uint8Array | null
   /** Replaces the key of the plan, and adds headers. */
-  envelope?(id: number, key: string | null, size: number): Pick<ReadRecord, 'key' | 'headers'>
+  envelope?(id: number, key: string | null, sizeOrFeed: number): Pick<ReadRecord, 'key' | 'headers'>
   /** Key and value for the user's check, where they are not their UTF-8. */
   texts?(record: ReadRecord): { readonly key?: string; readonly value?: string }
 }
@@ -43,21 +44,22 @@ const NO_VALUE = '-'
 export const OTHER_ID_HEADER = 'trial-id'
 
 export function encodeRecord(
-  operation: Pick<SendOperation, 'id' | 'key' | 'size' | 'tombstone'>,
+  operation: Pick<SendOperation, 'id' | 'key' | 'size' | 'feedIndex' | 'tombstone'>,
   payload: PayloadOf,
 ): ReadRecord {
   const isTombstone = operation.tombstone === true
   // Readers decode the key from UTF-8, so the payload must hold the key in the same form.
   const planned = operation.key === null ? null : asReadBack(operation.key)
-  const { id, size } = operation
-  const envelope = payload.envelope?.(id, planned, size)
+  // A reader makes the payload again from the header, to compare it.
+  const { id, size, feedIndex: sizeOrFeed = size } = operation
+  const envelope = payload.envelope?.(id, planned, sizeOrFeed)
   const { key, headers } = envelope ?? { key: planned === null ? null : encodeUtf8(planned), headers: [] }
-  const value = isTombstone ? null : payload(id, envelope === undefined ? planned : key && decodeUtf8(key), size)
+  const value = isTombstone ? null : payload(id, envelope === undefined ? planned : key && decodeUtf8(key), sizeOrFeed)
   const name = headers.some(header => header.key === 'id') ? OTHER_ID_HEADER : 'id'
   return {
     key,
     value: typeof value === 'string' ? encodeUtf8(value) : value,
-    headers: [{ key: name, value: encodeUtf8(`${id}/${isTombstone ? NO_VALUE : size}`) }, ...headers],
+    headers: [{ key: name, value: encodeUtf8(`${id}/${isTombstone ? NO_VALUE : sizeOrFeed}`) }, ...headers],
   }
 }
 

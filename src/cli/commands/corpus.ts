@@ -32,6 +32,7 @@ import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
 import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { isPin, pinnedBy } from '../../replay/replay-pin.ts'
+import { withStoredSends } from '../../stored/plans/stored-sends.ts'
 
 const DEFAULT_CORPUS = 'test/corpus'
 const SUFFIX = '.trial.json'
@@ -67,7 +68,7 @@ async function add(input: string, flags: CorpusFlags, output: CliOutput): Promis
   prepareOut(flags.dir)
   const path = join(flags.dir, `${name}${SUFFIX}`)
   const old = existsSync(path) ? readPlanFile(path) : undefined
-  if (old !== undefined && !isDeepStrictEqual(old.plan, JSON.parse(JSON.stringify(plan)))) {
+  if (old !== undefined && !isDeepStrictEqual(old.plan, JSON.parse(JSON.stringify(withStoredSends(plan))))) {
     throw new TrialError('usage', `'${path}' already contains another plan`, 'choose another --name')
   }
   const result = await runAttributed(plan, workload, {})

@@ -33,6 +33,7 @@ import { traceLines } from '../../../reports/trace/trace-lines.ts'
 import { isSystemError, reasonOf, writeWhole } from '../../base/files/write-file.ts'
 import { readReportFile } from '../../stored/read-report.ts'
 import { storedFinding } from '../../stored/stored-known.ts'
+import { withStoredSends } from '../../stored/plans/stored-sends.ts'
 
 export const DEFAULT_OUT = 'reports/runs'
 export const PAGE_FILE = 'report.html'
@@ -60,7 +61,7 @@ function pinOf({ plan, result, finding, pinned, repeated }: PinnedRun): Partial<
 function storedPlan(plan: Plan): Pick<PlanFile, 'format' | 'build' | 'platform' | 'plan'> {
   const operations = withReferences(plan.workload, plan.operations)
   const format = operations === plan.operations ? PLAN_FORMAT : FORMAT_WITH_REFERENCES
-  return { format, build: buildId(), platform: THIS_PLATFORM, plan: { ...plan, operations } }
+  return { format, build: buildId(), platform: THIS_PLATFORM, plan: withStoredSends({ ...plan, operations }) }
 }
 
 export function planFileOf(run: PinnedRun): PlanFile {
@@ -139,7 +140,7 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
   const ownTests = run.model.story.remaining.filter(({ without }) => without !== 'not tested').length
   // The checksum includes the findings, because a user's own check may have changed since.
   const { digests, checkpoints } = run.result
-  const plan = comparable(withSessionFile(run.plan) as Plan)
+  const plan = comparable(withSessionFile(withStoredSends(run.plan)) as Plan)
   const file = { format: PLAN_FORMAT, build: buildId(), plan, digests, checkpoints }
   const sum = checksumOf(jsonFile([file, run.result.verdict, run.result.findings]))
   const files = trace ? [TRACE_FILE, EVENTS_FILE] : []

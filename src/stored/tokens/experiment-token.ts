@@ -16,6 +16,8 @@ import { hasConditions } from '../../config/conditions.ts'
 import { injectedResponseSchema } from '../../base/failure-response.ts'
 import type { AimedFault } from '../../plan/sweep/experiment.ts'
 import { migratedBatch } from '../migrations/token-r2.ts'
+import { readServiceOperation, storedOperation } from '../plans/stored-sends.ts'
+import type { PlanOperation } from '../../config/workload.ts'
 
 /** The content of a token. */
 export interface PinnedFailure extends ProcessCandidate {
@@ -29,6 +31,7 @@ const PREFIX_WITH_REFERENCES = 'r6-'
 /** The limit for the decompressed content, since a damaged token could expand to any size. */
 const MAX_BYTES = 20_000_000
 
+const OPERATION_LISTS = ['records', 'trailers', 'probes', 'backlog'] as const
 const operationsSchema = z.array(operationSchema)
 const batchSchema = z.object({
   records: operationsSchema,
@@ -65,6 +68,11 @@ function readFault([name, point, sample, response]: z.infer<typeof storedFaultSc
   return fault
 }
 
+const withOperations = (batch: InputBatch, convert: (operation: PlanOperation) => PlanOperation): InputBatch => ({
+  ...batch,
+  ...Object.fromEntries(OPERATION_LISTS.flatMap(name => (batch[name] ? [[name, batch[name].map(convert)]] : []))),
+})
+
 export function experimentToken(pinned: PinnedFailure, hasReferences = false): string {
   const { workload, anomaly, instances, experiments, input, metadata, conditions = {}, variant } = pinned
   const stored = experiments.map(experiment =>
@@ -72,7 +80,8 @@ export function experimentToken(pinned: PinnedFailure, hasReferences = false): s
       response ? [fault, point, String(sample ?? ''), response] : [fault, point, ...(sample ? [String(sample)] : [])],
     ),
   )
-  const fields: unknown[] = [workload, anomaly, instances, stored, input ?? null, metadata ?? 'kraft', conditions]
+  const batches = input?.map(batch => withOperations(batch, storedOperation)) ?? null
+  const fields: unknown[] = [workload, anomaly, instances, stored, batches, metadata ?? 'kraft', conditions]
   if (variant !== undefined) fields.push(variant)
   return (
     (hasReferences ? PREFIX_WITH_REFERENCES : PREFIX) + deflateRawSync(JSON.stringify(fields)).toString('base64url')
@@ -89,7 +98,8 @@ function decode(token: string): PinnedFailure | undefined {
   >
   const experiments = storedExperiments.map(experiment => experiment.map(readFault))
   let pinned: PinnedFailure = { workload, anomaly, instances, experiments }
-  if (input) pinned = { ...pinned, input: input as unknown as InputBatch[] }
+  const batches = input as unknown as readonly InputBatch[] | null | undefined
+  if (batches) pinned = { ...pinned, input: batches.map(batch => withOperations(batch, readServiceOperation)) }
   if (metadata === 'zookeeper') pinned = { ...pinned, metadata }
   if (hasConditions(conditions)) pinned = { ...pinned, conditions }
   if (variant !== undefined) pinned = { ...pinned, variant }

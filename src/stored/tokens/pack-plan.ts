@@ -12,6 +12,7 @@ import { decodeUtf8, encodeUtf8 } from '../../base/text/utf8.ts'
 import { abbreviate, expand } from './abbreviate.ts'
 import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { PLAN_DICTIONARY } from './plan-dictionary.ts'
+import { withStoredSends } from '../plans/stored-sends.ts'
 
 const load = createRequire(import.meta.url)
 let loaded: typeof Pako | undefined
@@ -147,7 +148,7 @@ const scaleOf = (plan: Pick<Plan, 'cluster'>): number => Math.round(plan.cluster
 export function packPlan({ swarm: _swarm, format: _format, ...plan }: Plan): Uint8Array {
   const scale = scaleOf(plan)
   const marker = new Marker(scale)
-  const text = encodeUtf8(JSON.stringify(abbreviate(marker.mark(plan, ''), hasListed)))
+  const text = encodeUtf8(JSON.stringify(abbreviate(marker.mark(withStoredSends(plan), ''), hasListed)))
   const deflate = { level: 9, memLevel: 9, dictionary: encodeUtf8(PLAN_DICTIONARY) } as const
   const packedText = pako().deflateRaw(text, deflate)
   const numbers = bytesOf(marker.numbers)

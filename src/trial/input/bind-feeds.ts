@@ -6,13 +6,16 @@ import type { PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { baselinePlan } from '../users/control-runs.ts'
 import { feedIndexOf, toFeed } from '../../config/input.ts'
-import { isSimulatedService } from '../../config/workload-kind.ts'
+import { isService, isSimulatedService } from '../../config/workload-kind.ts'
+import { readServiceOperation } from '../../stored/plans/stored-sends.ts'
 
 /**
- * Returns the same plan unless a feed was added or moved, so that its digests still hold.
+ * Returns a plan with the same digests unless a feed was added or moved.
  * @throws TrialError('config') if the plan sends records to a feed that is gone
  */
-export function bindFeeds(plan: Plan, workload: Workload): Plan {
+export function bindFeeds(stored: Plan, workload: Workload): Plan {
+  const read = isService(workload) ? stored.operations.map(readServiceOperation) : []
+  const plan = read.every((one, at) => one === stored.operations[at]) ? stored : { ...stored, operations: read }
   // A recording runs none of the user's code.
   if (!isSimulatedService(workload) || plan.served !== undefined) return plan
   const { feeds } = workload.facts

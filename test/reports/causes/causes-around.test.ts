@@ -96,10 +96,9 @@ describe('a feed that nobody reads', LONG, () => {
     const workload = service({ env, feeds: ['orders', name].map(one => ({ name: one, partitions: 1 })) })
     const base = shortPlan(workload)
     const second = base.operations.filter(({ f }) => f === 'send')[1]
-    // `size` is the index of the feed.
     const operations = base.operations.map(one =>
       one.f === 'send'
-        ? { ...one, ...(one === second ? { topic: name, size: 1 } : { topic: 'orders', size: 0 }) }
+        ? { ...one, ...(one === second ? { topic: name, feedIndex: 1 } : { topic: 'orders', feedIndex: 0 }) }
         : one,
     )
     const topics = base.topics.map(topic => (topic.name === name ? { ...topic, ...late } : topic))

@@ -23,13 +23,13 @@ function trialOf(moods: string, given: Partial<ServiceDefinition> = {}, broken?:
   const workload = defineService({ ...fixed, records: [3, 3], ...given, env })
   const base = baselinePlan(workload, 3)
   const sends = base.operations.filter(({ f }) => f === 'send')
-  const late = given.lateTopics && { topic: 'steps-late', size: 1, at: 4_000_000 }
+  const late = given.lateTopics && { topic: 'steps-late', feedIndex: 1, at: 4_000_000 }
   const plan: Plan = {
     ...base,
     topics: base.topics.map(topic => (topic.name === late?.topic ? { ...topic, createdAt: 3_000_000 } : topic)),
     operations: base.operations.map(one => {
       if (one.f !== 'send') return one
-      const send = { ...one, client: sends[0]!.client, topic: 'steps', size: 0, at: 0, key: 'k1' }
+      const send = { ...one, client: sends[0]!.client, topic: 'steps', feedIndex: 0, at: 0, key: 'k1' }
       return one === sends[1] ? { ...send, ...(broken && { broken }), ...late } : send
     }),
     timing: { ...base.timing, chaosUs: 5_000_000 },
