@@ -18,8 +18,9 @@ import type { TracedReference } from '../trial/running-trial.ts'
 import { sentInputs } from './counterexample.ts'
 import { filesIn } from './user-code.ts'
 import { asUserWorkload } from '../../workloads/kinds.ts'
+import type { ServiceRun } from '../../reports/story/service/service-run.ts'
 
-interface SeenRun extends ObservedRun {
+interface SeenRun extends ObservedRun, Pick<ServiceRun, 'writes'> {
   readonly plan: Plan
   readonly history: History
   readonly control: AskControl | undefined

@@ -49,6 +49,7 @@ import type { TracedContinuation, TracedReference } from '../trial/running-trial
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 import { isService } from '../config/workload-kind.ts'
 import { asService, asUserWorkload } from '../../workloads/kinds.ts'
+import type { RecordedWrite } from '../../reports/story/service/service-writes.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -88,6 +89,8 @@ export interface ReportRequest {
   readonly file?: string
   /** How the trial was generated from its seed. */
   readonly origin?: SeedOrigin | undefined
+  /** The writes in the record of the run. `traceRun` collects them. */
+  readonly writes?: readonly RecordedWrite[] | undefined
   /** Two reference runs to compare the run with. Absent: they are made, if the runtime can repeat the run. */
   readonly references?: readonly TracedReference[] | undefined
   /** The run that was checked in place of the trial. `traceRun` makes it. */
@@ -106,7 +109,7 @@ export interface ReportRequest {
 
 type PassedOn = Pick<
   ReportRequest,
-  'file' | 'origin' | 'checkers' | 'repeated' | 'references' | 'control' | 'continued'
+  'file' | 'origin' | 'checkers' | 'repeated' | 'references' | 'control' | 'continued' | 'writes'
 >
 
 export interface TracedRun extends PassedOn {
@@ -174,12 +177,14 @@ export async function traceRun(
   const trace = new ColumnarTrace()
   const made: TracedReference[] = []
   let continued: TracedContinuation | undefined
+  let writes: readonly RecordedWrite[] | undefined
   const checkers = request.checkers === undefined ? {} : { checkers: request.checkers }
   const tell = (result: TrialResult): void => {
     const finding = findingOf(request, result)
     if (finding?.status === 'bad') request.onFailure?.({ plan, workload, result, finding })
   }
   const result = await runAttributed(plan, workload, {
+    onWrites: recorded => void (writes = recorded),
     onContinued: run => void (continued = run),
     trace,
     ...(request.references === undefined && { references: made }),
@@ -205,7 +210,7 @@ export async function traceRun(
   tell(result)
   const references = request.references ?? made
   return withControls(plan, workload, control =>
-    describeRun({ ...request, references, control, continued }, workload, result, trace),
+    describeRun({ ...request, references, control, continued, writes }, workload, result, trace),
   )
 }
 
@@ -220,7 +225,7 @@ export function describeRun(
   const finding = findingOf(request, ofTrial)
   const continued = finding?.isBuiltIn === true ? request.continued : undefined
   const result = continued ? { ...ofTrial, history: continued.history } : ofTrial
-  const { trace = traceOfTrial, addedSteps = [] } = continued ?? {}
+  const { trace = traceOfTrial, addedSteps = [], writes = request.writes } = continued ?? {}
   const subject = finding ?? request.subject ?? subjectWithoutFailure(plan, result)
   const checked = { findings: result.findings, history: result.history }
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
@@ -231,7 +236,7 @@ export function describeRun(
   const inputs = sentInputs(applied, varied, result.history)
   // A control run changes the plan, which lacks the new steps.
   const { references, control } = continued ? { ...request, control: undefined } : request
-  const seen = { plan: applied, timeline, trace, history: result.history, inputs, references, control }
+  const seen = { plan: applied, timeline, trace, history: result.history, inputs, writes, references, control }
   const ofStory = { ...seen, ...checked, isShipped: isShipped(workload), isMinimal: isMinimal(request) }
   const { program, sideBySide, causes = [], story, warnings: untold = [] } = toldRun(subject, seen, ofStory, varied)
   const notes = shownNotes(result)
@@ -325,7 +330,17 @@ function shownNotes({ results, verdict }: TrialResult): string[] {
   return noteTexts(notes)
 }
 
-const passedOn = ({ file, origin, checkers, repeated, references, control, continued }: ReportRequest): PassedOn => ({
+const passedOn = ({
+  file,
+  origin,
+  checkers,
+  repeated,
+  references,
+  control,
+  continued,
+  writes,
+}: ReportRequest): PassedOn => ({
+  ...(writes && { writes }),
   ...(continued && { continued }),
   ...(control && { control }),
   ...(references && { references }),

@@ -19,9 +19,9 @@ export interface KafkaReportOptions {
 }
 
 export function describeKafkaRun(run: KafkaRun, workload: Workload, options: KafkaReportOptions): TracedRun {
-  const { plan, result, trace, version, logs, startedAt } = run
+  const { plan, result, trace, writes, version, logs, startedAt } = run
   const { finding, home, name, howFound } = options
-  const traced = describeRun({ plan, token: undefined, home, finding }, workload, result, trace)
+  const traced = describeRun({ plan, token: undefined, home, finding, writes }, workload, result, trace)
   const { verdict } = traced.model
   const shown = Object.entries(logs).map(([host, lines]) => ({
     host,

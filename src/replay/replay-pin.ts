@@ -115,12 +115,12 @@ async function whyUntested(
 
 /** A failure from a plan file or a seed gets a token too, so that its report is of use without the file. */
 function withToken(run: TracedRun, request: ReportRequest, workload: Workload): TracedRun {
-  const { plan, result, finding, trace, references, control, continued } = run
+  const { plan, result, finding, trace, references, control, continued, writes } = run
   if (run.token !== undefined || finding === undefined) return run
   const token = tokenOf(plan, result.digests, finding, unfiredFaults(plan, result))
   if (token === undefined) return run
   return {
-    ...describeRun({ ...request, token, references, control, continued }, workload, result, trace),
+    ...describeRun({ ...request, token, references, control, continued, writes }, workload, result, trace),
     isTokenNew: true,
   }
 }

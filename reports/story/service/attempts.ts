@@ -23,6 +23,8 @@ export interface Attempt extends EventOfProcess {
   /** A longer version of the statement or call, if `contents` is truncated. */
   readonly uncut?: string | undefined
   readonly query?: Query
+  /** Only of a send: its `topic-partition`, and the first and last offset that a broker has acknowledged. */
+  readonly batch?: { readonly partition: string; readonly stored: readonly [number, number] | undefined }
   readonly isWrite: boolean
   /** The record ids that occur in its contents or headers. */
   readonly ids: readonly string[]
@@ -63,7 +65,8 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       const success = stored.find(
         ack => ack.data.id === id && ack.data.topic === topic && ack.data.partition === partition && isAfter(ack),
       )
-      const request = sendRequest(partitionName(topic, partition))
+      const name = partitionName(topic, partition)
+      const request = sendRequest(name)
       const refusal = success ? undefined : refusals.find(error => error.data.request === request && isAfter(error))
       const detail = `to ${topic}`
       const sink = sinkName('topic', topic)
@@ -75,6 +78,7 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
         sink,
         template: sink,
         contents: records,
+        batch: { partition: name, stored: success && [success.data.firstOffset, success.data.lastOffset] },
         isRefused: false,
         isInjected: false,
         isWrite: true,

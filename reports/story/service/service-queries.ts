@@ -1,14 +1,12 @@
 /**
- * Classifies a service's database statements (SQL, Redis and MongoDB), finds those with a record's id, and determines
- * whether they took effect.
+ * Classifies a service's database statements (SQL, Redis and MongoDB), and determines what the responses say
+ * about their effect.
  */
 import { isSameSink, parseSink, sinkName } from '../../../src/base/names/sink-name.ts'
 import { accessOf, classifyStatement, dialectOf, type SqlAccess } from '../../../src/base/sql/classify.ts'
 import { normalizeSql } from '../../../src/base/sql/tokens.ts'
 import type { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
-import { hasName } from '../../trace/timeline/causes.ts'
 import type { Timeline } from '../../trace/timeline/timeline.ts'
-import type { ServiceWrite } from './service-writes.ts'
 import { type TracedEvent, observedEvents, processOf } from '../observed-events.ts'
 
 /** A statement or command that a service sent to its database. */
@@ -19,13 +17,6 @@ export interface Query extends TracedEvent<'service-queried'> {
 
 /** Says how many writes to a file a power failure has dropped. */
 type PowerLoss = TracedEvent<'machine-crash-loss'>
-
-export interface Queries {
-  /** All statements of the run, including those for other records. */
-  readonly all: readonly Query[]
-  /** The statements that write the record's id. */
-  readonly writes: readonly ServiceWrite[]
-}
 
 /** These capture string and number literals, in SQL and in the documents of a MongoDB command. */
 const SQL_VALUES = /'((?:[^']|'')*)'|\b(\d[\w.]*)/g
@@ -132,18 +123,6 @@ export function queriesIn(timeline: Timeline, trace: ColumnarTrace): Query[] {
   }))
 }
 
-export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace): Queries {
-  const all = queriesIn(timeline, trace)
-  const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
-  const withId = all.filter(
-    ({ data, end }) => hasName(data.uncut ?? data.sql, id) || hasName(end?.data.result ?? '', id),
-  )
-  return {
-    all,
-    writes: withId.filter(({ data }) => isWriteStatement(data)).map(query => writeOf(query, all, losses)),
-  }
-}
-
 export interface StatementEffect {
   /** A phrase that says why the statement had no confirmed effect, or undefined if it had one. */
   readonly outcome: string | undefined
@@ -165,19 +144,6 @@ export function effectOf(query: Query, all: readonly Query[], losses: readonly P
   const isUnknown =
     end === undefined && (last === query ? transactionOf(query, all).length === 1 : outcome === UNCONFIRMED_COMMIT)
   return { outcome, loss, isUnknown, last }
-}
-
-function writeOf(query: Query, all: readonly Query[], losses: readonly PowerLoss[]): ServiceWrite {
-  const { index, event, data, end } = query
-  const { outcome, loss } = effectOf(query, all, losses)
-  return {
-    index,
-    event,
-    template: templateOf(data),
-    sink: sinkOf(data),
-    isDone: outcome === undefined && loss === undefined,
-    isUnchanged: end?.data.isUnchanged === true,
-  }
 }
 
 /** Returns the statement, and those that follow on its connection up to the end of its transaction. */

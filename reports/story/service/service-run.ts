@@ -1,7 +1,6 @@
 /**
  * Defines the run of a service from which stories and causes are built. It also collects what the service did with one
- * record (which processes read it, and what they wrote for it), and says how a process ended. A write is attributed to
- * the record if it contains the record's id.
+ * record (which processes read it, and what they wrote for it), and says how a process ended.
  */
 import type { Finding } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
@@ -11,8 +10,8 @@ import type { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.
 import type { Timeline, TimelineEvent } from '../../trace/timeline/timeline.ts'
 import type { PartitionOffset, SubjectRecord } from '../find-subject.ts'
 import { isForwardedRecord } from '../finding-fields.ts'
-import { type Query, queriesFor } from './service-queries.ts'
-import { type ServiceWrite, writesFor } from './service-writes.ts'
+import { type Query, queriesIn } from './service-queries.ts'
+import { type RecordedWrite, type ServiceWrite, writesFor } from './service-writes.ts'
 import type { TracedEvent } from '../observed-events.ts'
 import type { SentInput } from '../input-steps.ts'
 import { exitText } from '../../trace/words/deploys.ts'
@@ -26,6 +25,8 @@ export interface ServiceRun {
   /** Maps each host to the name of the program that it runs. */
   readonly programs?: ReadonlyMap<string, string>
   readonly inputs?: readonly SentInput[]
+  /** The writes in the record of the run, from which the verdict was computed. */
+  readonly writes?: readonly RecordedWrite[] | undefined
   /**
    * Whether the service ran as real processes. Then source lines are unknown, and auto-commits look like manual ones.
    */
@@ -59,13 +60,10 @@ export function recordActivity(
   run: ServiceRun,
 ): RecordActivity {
   const { timeline, trace } = run
-  const queries = queriesFor(id, timeline, trace)
   // If upstream programs forwarded the record correctly, their writes are not part of the failure.
   const isRelevant = ({ event }: ServiceWrite | Query): boolean =>
     !isForwardedRecord(run.finding) || reads.some(read => read.event.host === event.host)
-  const all = [...writesFor(id, record, timeline, trace), ...queries.writes]
-    .filter(isRelevant)
-    .sort((a, b) => a.index - b.index)
+  const all = writesFor(id, record, run).filter(isRelevant)
   const { isReportedSink, missedSinksText } = reportedSinks(all, run.finding)
   const writes = all.filter(({ sink }) => isReportedSink(sink))
   // If the finding does not name the sinks that lack the record, only Redis keys count, as they may be locks or
@@ -82,7 +80,7 @@ export function recordActivity(
     missedSinksText,
     otherWrites,
     isReportedSink,
-    queries: queries.all.filter(isRelevant),
+    queries: queriesIn(timeline, trace).filter(isRelevant),
   }
 }
 

@@ -1,16 +1,23 @@
 /**
- * Finds the output records and HTTP calls of a service that contain the id of an input record. `service-queries.ts` does
- * the same for database statements.
+ * Lists the writes of a service for one input. The record of the run has those that took effect, also if no response
+ * says so, or if their id is in binary data. The trace adds the attempt that made each, and those that had no effect.
  */
-import { partitionName } from '../../../src/base/names/partition-name.ts'
-import { sinkName } from '../../../src/base/names/sink-name.ts'
-import type { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
+import type { Micros } from '../../../src/base/time.ts'
 import { hasName } from '../../trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../trace/timeline/timeline.ts'
-import { refusalOf } from '../../trace/words/services.ts'
 import type { PartitionOffset } from '../find-subject.ts'
 import { type StoredCopy, copiesOf } from '../cluster/stored-copies.ts'
-import { type TracedEvent, observedEvents, processOf } from '../observed-events.ts'
+import { processOf } from '../observed-events.ts'
+import { attemptLog, type ServiceAttempt } from './attempt-log.ts'
+import { textsOf, touchesSink } from './row-match.ts'
+import type { ServiceRun } from './service-run.ts'
+
+/** A committed change of a database, a record that the drain has read, or a call that its host has accepted. */
+export type RecordedWrite = { readonly ids: ReadonlySet<number> } & (
+  | { readonly kind: 'statement'; readonly sink: string; readonly time: Micros }
+  | ({ readonly kind: 'send' } & PartitionOffset)
+  | { readonly kind: 'call'; readonly process: string; readonly time: Micros }
+)
 
 export interface ServiceWrite {
   /** The index of the write's event in the timeline. */
@@ -26,88 +33,77 @@ export interface ServiceWrite {
   readonly isUnchanged?: boolean
 }
 
-interface Send extends TracedEvent<'service-sent'> {
-  /** The partitions to which the request sends a record with the id. */
-  readonly partitions: readonly string[]
-  /** The brokers' acknowledgements of the request. */
-  readonly confirmed: readonly TracedEvent<'service-stored'>[]
-}
-
 /** Returns the writes in chronological order. Retries that store the record only once count as one write. */
-export function writesFor(
-  id: string,
-  record: PartitionOffset,
-  timeline: Timeline,
-  trace: ColumnarTrace,
-): ServiceWrite[] {
-  const sends = sendsWith(id, timeline, trace)
-  const copies = sends.length === 0 ? [] : copiesOf(id, record, timeline)
-  const calls = observedEvents('service-called', 'call', timeline, trace)
-    .filter(({ data: { url, body, uncut = body, headers = [] } }) =>
-      [url, uncut, ...headers].some(text => hasName(text, id)),
-    )
-    .map(({ index, event, data: { method, url, status = 200, isRefused } }): ServiceWrite => ({
-      index,
-      event,
-      template: `${method} ${url.replace(/\?.*/s, '')}`,
-      sink: `${method} ${url.replace(/\?.*/s, '').replaceAll(id, '{id}')}`,
-      isDone: refusalOf(status, isRefused) === '',
-    }))
-  // A copy that was lost before its acknowledgement is left out, because a retry may have replaced it.
-  const shownCopies = copies.filter(copy => copy.outcome !== 'lost' || sends.some(send => hasConfirmed(send, copy)))
-  const unstored = sends.filter(({ partitions }) =>
-    partitions.every(partition => shownCopies.every(copy => copy.partition !== partition)),
+export function writesFor(id: string, input: PartitionOffset, run: ServiceRun): ServiceWrite[] {
+  const { timeline, writes = [] } = run
+  const attempts = attemptLog(run).attempts.filter(({ isWrite }) => isWrite)
+  const named = attempts.filter(attempt => showsId(attempt, id))
+  const recorded = new Set(
+    writes.flatMap(write => (write.ids.has(Number(id)) && makerOf(write, attempts, named, timeline)) || []),
   )
+  const copies = named.some(({ kind }) => kind === 'send') ? copiesOf(id, input, timeline) : []
+  const isOnlyRecorded = (send: ServiceAttempt) => recorded.has(send) && !copies.some(copy => isStoredAt(send, copy))
+  const sends = named.filter(attempt => attempt.kind === 'send' && !isOnlyRecorded(attempt))
+  const others = [...new Set([...named, ...recorded])].filter(attempt => !sends.includes(attempt))
   return [
-    ...shownCopies.flatMap(copy => writeOfCopy(copy, sends)),
-    ...unstored.slice(-1).map(unstoredWrite),
-    ...calls,
+    ...writesOfSends(sends, copies),
+    ...others.map(attempt => writeOf(attempt, recorded.has(attempt) || attempt.effect === 'done')),
   ].sort((a, b) => a.index - b.index)
 }
 
-function sendsWith(id: string, timeline: Timeline, trace: ColumnarTrace): Send[] {
-  const stored = observedEvents('service-stored', 'call', timeline, trace)
-  return observedEvents('service-sent', 'call', timeline, trace).flatMap(send => {
-    const partitions = send.data.batches
-      .filter(({ records }) => records.some(text => hasName(text, id)))
-      .map(({ topic, partition }) => partitionName(topic, partition))
-    if (partitions.length === 0) return []
-    const confirmed = stored.filter(
-      acknowledgement => acknowledgement.data.id === send.data.id && processOf(acknowledgement) === processOf(send),
-    )
-    return [{ ...send, partitions, confirmed }]
-  })
-}
-
-/** Returns whether a broker acknowledged the send with the offset of this copy. */
-const hasConfirmed = ({ event, confirmed }: Send, { partition, offset, time }: StoredCopy): boolean =>
-  event.time <= time &&
-  confirmed.some(
-    ({ event: acknowledgement, data }) =>
-      acknowledgement.time >= time &&
-      partitionName(data.topic, data.partition) === partition &&
-      data.firstOffset <= offset &&
-      data.lastOffset >= offset,
+/** A user's check may name an input by any value, and a statement may only return the id of the row that it writes. */
+const showsId = (attempt: ServiceAttempt, id: string): boolean =>
+  [...attempt.ids, ...textsOf(attempt), ...(attempt.headers ?? []), attempt.query?.end?.data.result ?? ''].some(text =>
+    hasName(text, id),
   )
 
-const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
-
-function writeOfCopy(copy: StoredCopy, sends: readonly Send[]): ServiceWrite[] {
-  const { partition, time, outcome } = copy
-  // Prefer a match by acknowledgement, because the requests of several processes may arrive out of order.
-  const send =
-    sends.find(request => hasConfirmed(request, copy)) ??
-    sends.findLast(request => request.event.time <= time && request.partitions.includes(partition))
-  if (send === undefined) return []
-  const { index, event } = send
-  const topic = topicOf(partition)
-  return [{ index, event, template: topic, sink: sinkName('topic', topic), isDone: outcome === 'stored' }]
-}
-
-const unstoredWrite = ({ index, event, partitions }: Send): ServiceWrite => ({
+const writeOf = ({ index, event, signature, sink, query }: ServiceAttempt, isDone: boolean): ServiceWrite => ({
   index,
   event,
-  template: partitions.map(topicOf).join(' '),
-  sink: sinkName('topic', topicOf(partitions[0]!)),
-  isDone: false,
+  template: signature,
+  sink,
+  isDone,
+  isUnchanged: query?.end?.data.isUnchanged === true,
 })
+
+/** Finds the attempt that has made a write of the record. `named` has the attempts that show the id in question. */
+function makerOf(
+  write: RecordedWrite,
+  attempts: readonly ServiceAttempt[],
+  named: readonly ServiceAttempt[],
+  { events }: Timeline,
+): ServiceAttempt | undefined {
+  if (write.kind === 'send') return attempts.findLast(send => isStoredAt(send, write))
+  const possible = ({ kind, effect }: ServiceAttempt): boolean => kind === write.kind && effect !== 'none'
+  if (write.kind === 'call') {
+    const calls = attempts.filter(
+      call => possible(call) && processOf(call) === write.process && call.event.time === write.time,
+    )
+    return calls.length === 1 ? calls[0] : calls.find(call => named.includes(call))
+  }
+  const begun = named.filter(one => possible(one) && one.event.time <= write.time && touchesSink(one, write.sink))
+  // A statement without a response has made the write only if no confirmed one was in progress.
+  return begun.find(one => one.effect === 'done' && write.time <= events[one.settledIndex]!.time) ?? begun.at(-1)
+}
+
+const isStoredAt = ({ batch }: ServiceAttempt, { partition, offset }: PartitionOffset): boolean =>
+  batch?.partition === partition && batch.stored !== undefined && batch.stored[0] <= offset && offset <= batch.stored[1]
+
+/** Returns whether a broker acknowledged the send with the offset of this copy. */
+const hasConfirmed = (send: ServiceAttempt, copy: StoredCopy): boolean =>
+  isStoredAt(send, copy) && send.event.time <= copy.time && copy.time <= send.end!.event.time
+
+/** The drain reads neither all topics nor what was aborted, lost or compacted, so the logs of the brokers add those. */
+function writesOfSends(sends: readonly ServiceAttempt[], copies: readonly StoredCopy[]): ServiceWrite[] {
+  // A copy that was lost before its acknowledgement is left out, because a retry may have replaced it.
+  const shown = copies.filter(copy => copy.outcome !== 'lost' || sends.some(send => hasConfirmed(send, copy)))
+  const stored = shown.flatMap(copy => {
+    // Prefer a match by acknowledgement, because the requests of several processes may arrive out of order.
+    const send =
+      sends.find(one => hasConfirmed(one, copy)) ??
+      sends.findLast(({ event, batch }) => event.time <= copy.time && batch!.partition === copy.partition)
+    return send === undefined ? [] : writeOf(send, copy.outcome === 'stored')
+  })
+  const unstored = sends.findLast(({ batch }) => shown.every(({ partition }) => partition !== batch!.partition))
+  return unstored === undefined ? stored : [...stored, writeOf(unstored, false)]
+}

@@ -13,6 +13,7 @@ import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import { runTrial } from '../run-plan.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { coded, unknownResult, withTrialVerdict } from '../../../checkers/verdict.ts'
+import type { RecordedWrite } from '../../../reports/story/service/service-writes.ts'
 
 const LOOK_EVERY_MS = 200
 
@@ -29,6 +30,8 @@ export interface KafkaRun {
   readonly plan: Plan
   readonly result: TrialResult
   readonly trace: ColumnarTrace
+  /** The writes in the record of a service's run. */
+  readonly writes?: readonly RecordedWrite[] | undefined
   readonly version: string
   /** The time of day at virtual time 0, as the servers write it in their logs. */
   readonly startedAt: string
@@ -50,13 +53,15 @@ export async function runOnKafka(fitted: Plan, workload: Workload, options: Kafk
   const backend = await KafkaBackend.open(plan, group, placement)
   try {
     const trace = new ColumnarTrace()
-    const running = runTrial(plan, workload, { backend, trace, checkers })
+    let writes: KafkaRun['writes']
+    const running = runTrial(plan, workload, { backend, trace, checkers, onWrites: all => void (writes = all) })
     const found = await whileTicking(running, onTick, error => backend.abort(error))
     const doubt = doubtOf(plan, found, backend)
     return {
       plan,
       result: trusted(found, doubt),
       trace,
+      writes,
       version: group.kafka.version,
       startedAt: timeOfDay(backend.epochMs),
       logs: backend.logs,

@@ -11,6 +11,7 @@ import type { TrialResult } from '../trial-result.ts'
 import { controlRuns } from './control-runs.ts'
 import { isSimulatedService } from '../../config/workload-kind.ts'
 import type { ReferenceResults, RunRecord } from '../../../workloads/run-record.ts'
+import { recordedWrites } from './recorded-writes.ts'
 
 type Run = (plan: Plan, workload: Workload, options: RunOptions) => Promise<{ readonly record: RunRecord }>
 
@@ -37,8 +38,9 @@ export async function traceFurtherRuns(
   const continued = isBuiltIn ? compared?.continued : undefined
   if (continued !== undefined && onContinued !== undefined) {
     const trace = new ColumnarTrace()
-    const { history } = (await run(plan, workload, { trace, given: continued.given })).record
-    onContinued({ history: masked(history), trace, addedSteps: continued.addedSteps })
+    const { record: longer } = await run(plan, workload, { trace, given: continued.given })
+    const writes = recordedWrites(workload, longer)
+    onContinued({ history: masked(longer.history), writes, trace, addedSteps: continued.addedSteps })
   }
   if (references === undefined || !isSimulatedService(workload)) return
   const runs = controlRuns(plan, workload, async (other, given) => {

@@ -62,7 +62,7 @@ export const controlRun = (steps: readonly Step[], hasStalled = false): ControlR
 export function explain(
   given: Pick<Finding, 'anomaly' | 'evidence'>,
   steps: readonly Step[],
-  { serial, ...context }: Pick<DetectorContext, 'control' | 'inputs'> & { serial?: readonly Step[] } = {},
+  { serial, ...context }: Pick<DetectorContext, 'control' | 'inputs' | 'writes'> & { serial?: readonly Step[] } = {},
 ) {
   const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
   const run = { ...runOf(steps), finding: { title: '', contradiction: '', ...common, ...given } as Finding }

@@ -3,7 +3,7 @@
  * power failure.
  */
 import { expect, it } from 'vitest'
-import { queriesFor } from '../../../reports/story/service/service-queries.ts'
+import { attemptLog } from '../../../reports/story/service/attempt-log.ts'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { observeSqlite } from '../../../src/service/databases/observed-sqlite.ts'
@@ -51,7 +51,8 @@ it(
       start('alone')
       await run(1)
       const timeline = buildTimeline(trace, { servers: [], faults: [] })
-      const kept = IDS.filter(id => queriesFor(String(id), timeline, trace).writes[0]!.isDone)
+      const { attempts } = attemptLog({ timeline, trace })
+      const kept = IDS.filter(id => attempts.find(one => one.isWrite && one.ids.includes(`${id}`))!.effect === 'done')
       expect(kept).toEqual(JSON.parse(lines['alone']![1]!))
       counts.add(kept.length)
     }
