@@ -163,7 +163,9 @@ export class TrialStages {
 
   /**
    * The report of a service needs further runs, for which the main thread would first have to load the service and
-   * start a database of its own. All other reports come from `CampaignRecord.report`, which also prints their errors.
+   * start a database of its own: for a failing trial of the billing example, 21 instead of 16 processor seconds, and
+   * 1.3 instead of 0.9 GB. All other reports come from `CampaignRecord.report`. That cannot move here, since it also
+   * serves the workers of a fleet and those that have died, and prints the errors.
    * @returns undefined if the campaign has to write the report
    */
   async report(shrunk: InvalidOutcome): Promise<ReportedFailure | undefined> {
