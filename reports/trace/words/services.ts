@@ -192,7 +192,7 @@ export const sqlLabel = ({ verb, writes, reads }: SqlAccess): string =>
 const commandLabel = (command: string): string => label(shown(command.split(' ', 2).join(' ')))
 
 /** The end of the sentence about a call; empty: the host has accepted it. */
-export function refusalOf(status: number | null, isRefused = false): string {
+function refusalOf(status: number | null, isRefused = false): string {
   if (status === null) return ', but it does not arrive'
   if (isRefused) return `, but gets a failure response with the status ${status}`
   return status < 300 ? '' : `, but gets the status ${status}`
