@@ -5,7 +5,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/text/words.ts'
 import { coverageLines, mergeCoverage, uncomparedParts } from './sink-coverage.ts'
 import { addApiCounts, apiParts } from './api-counts.ts'
-import { GENERAL_EXEMPTIONS, STEP_EXEMPTIONS } from '../../../checkers/exemptions.ts'
+import { STEP_EXEMPTIONS } from '../../../checkers/exemptions.ts'
 import { shortList } from '../../base/text/short-list.ts'
 
 type Place = SinkCounts['places'][number]
@@ -148,7 +148,7 @@ export function sentParts({ steps = {}, copies, filtered = {} }: SinkCounts): st
 const unfedTopics = ({ unfed = [], places }: SinkCounts): string[] =>
   unfed.map(topic => `topic ${topic}`).filter(sink => !places.some(({ place }) => place === sink))
 
-const UNFED = GENERAL_EXEMPTIONS['unfed-topic'].label
+const UNFED = 'subscribed, but without input'
 const UNCOMPARED_TRIALS = 'their trials had a stall, an anomaly or no verdict: resolve that first'
 
 /** With more sinks than this, a summary only names them. */

@@ -1,7 +1,7 @@
 /** Tests each exception of the verdict with two model services: one needs it and passes, and one exceeds its limit. */
 // @module-tag long
 import { expect, it } from 'vitest'
-import type { GENERAL_EXEMPTIONS, StepExemption } from '../../../checkers/exemptions.ts'
+import type { StepExemption } from '../../../checkers/exemptions.ts'
 import type { UncomparedReason } from '../../../checkers/sinks.ts'
 import { EPOCH_MS } from '../../../src/base/time.ts'
 import { sideEffectOfRow } from '../../../src/service/side-effects.ts'
@@ -225,8 +225,8 @@ const taxed = jobs(({ fault }) => ({ tax: fault ? 0 : 19 }))
 const HOUR_MS = 3_600_000
 const subscribed = { trial: { subscribedTopics: ['orders', 'work'] } }
 
-/** cached-topics.test.ts has the limits of `cached-topic`. */
-const GENERAL: Record<Exclude<keyof typeof GENERAL_EXEMPTIONS, 'cached-topic'>, Pair> = {
+/** These cases concern whole sinks. cached-topics.test.ts has the limits for the cache of Kafka Streams. */
+const GENERAL: Record<string, Pair> = {
   bookkeeping: sameModel(
     {
       handle: (one, world) => (world.put('log', { id: one.id }), one.fault ?? claims(one, world)),

@@ -55,8 +55,8 @@ it('invokes each operation once despite a crash, and the final ones last on ever
 
 oneIn(3).each([
   ['add', new OperationFailed('no'), 'fail', 'valid', undefined],
-  ['add', new Error('timeout'), 'info', 'unknown', 'nothing-checked'],
-  ['read', new Error('timeout'), 'info', 'invalid', 'final-read-incomplete'],
+  ['add', new Error('timeout'), 'info', 'unknown', 'operation-error'],
+  ['read', new Error('timeout'), 'info', 'invalid', 'operation-error'],
   ['read', new OperationFailed('no'), 'fail', 'invalid', 'final-read-incomplete'],
   ['add', undefined, 'info', 'unknown', 'client-stuck'],
 ])('completes each %s that gets %s with %s', async (failing, error, type, verdict, reasonCode) => {
