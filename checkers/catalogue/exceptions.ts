@@ -87,7 +87,8 @@ export const EXCEPTIONS = {
       'A text keeps the parts on which those runs agree and which come from the input. A generated key of one ' +
       'step does not go to a second. The clocks explain a time, with a minute to spare, or 15 for whole minutes ' +
       'or a jitter. The tolerance for times is at least 12 hours.',
-    beyond: '`limits.mismatchedValues`; `limits.shiftedTimes`; `wrong-state`; unknown if nothing in a result can be compared',
+    beyond:
+      '`limits.mismatchedValues`; `limits.shiftedTimes`; `wrong-state`; unknown if nothing in a result can be compared',
   },
   batched: {
     evidence:
