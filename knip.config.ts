@@ -17,7 +17,7 @@ export default {
     'test/e2e/state/trial.config.ts',
     'bench/detect/services/*/trial.config.ts',
     'test/service/programs/{database-logins.ts,key-value.ts,lease.ts,log-reader.mjs,notices.mjs,stores-positions.mjs}',
-    'test/service/programs/{dispatcher,notifier,operations*}.mjs',
+    'test/service/programs/{dispatcher,notifier,operations*,pinger}.mjs',
     'test/service/programs/without-faults/*.mjs',
     'test/service/hosting/node/observer/store.mjs',
     'test/**/*.{test,e2e}.ts',

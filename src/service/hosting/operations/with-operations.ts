@@ -19,6 +19,8 @@ import { withComparedResults } from '../../../../workloads/user/scripts/user-che
 import { type SurveyedPoints, withViews } from '../../../config/injection-point.ts'
 import { isModuleOperation, type WorkloadInput } from '../../../config/input.ts'
 import type { OperationDraft, PlanOperation, WorkloadDraft } from '../../../config/workload.ts'
+import { withFurtherErrors } from '../../../plan/sweep/refusals.ts'
+import { withFailureResponses } from '../../definition/failure-responses.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
 import { sourceOf } from '../injection/input-steps.ts'
@@ -123,18 +125,25 @@ function inputOf(clients: GeneratedClients, own: GeneratedOperations, others: Wo
   }
 }
 
-async function runBaseline({ hide }: Module, runs: ServiceRuns) {
+async function runBaseline({ definition, hide }: Module, runs: ServiceRuns) {
   const passed = new PointSurvey()
-  const { traffic, hasSucceeded, errorsWithoutFaults } = await runs.baseline(0, { pointSurvey: passed })
+  const record = await runs.baseline(0, { pointSurvey: passed })
+  const { traffic, hasSucceeded, errorsWithoutFaults } = record
   const { points, commitsByTimer } = passed.result(hide, calls => {
     const endpoints = endpointsOf(calls)
     return name => withEndpoint(name, endpoints)
   })
   // Client libraries read the clock themselves, so a run cannot tell whether the user's code depends on it.
   const ofClients = withViews(points).map(point => ({ ...point, ofClient: { readsClock: true } }))
+  // A point lacks its scope if the host is a secret, which only an outside host can be.
+  const refused = withFailureResponses(
+    withFurtherErrors(ofClients, record.hasIsolatedWrites),
+    definition,
+    ({ scope }) => (scope === undefined ? '' : record.calls.origins.find(origin => origin === scope)),
+  )
   const hasCommits = traffic?.account.asksToCommit === true
   return {
-    survey: { points: ofClients, commitsByTimer },
+    survey: { points: refused, commitsByTimer },
     works: hasSucceeded,
     errors: [...errorsWithoutFaults.values()],
     hasCommits,

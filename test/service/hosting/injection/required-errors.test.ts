@@ -1,5 +1,7 @@
 /** The errors with which the sweep of a simulated service refuses each request, beside the usual one. */
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { defineService } from '../../../../src/index.ts'
 import { experimentText } from '../../../../src/plan/sweep/experiment.ts'
 import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
 import { furtherErrorsAt, refusalOf } from '../../../../src/plan/sweep/refusals.ts'
@@ -60,4 +62,17 @@ it('the sweep finds a service that swallows only a deadlock', LONG, async () => 
     ['deadlock', 'never-handled'],
     ['terminated', undefined],
   ])
+})
+
+it('the sweep of generated operations has these errors and 429 too', LONG, async () => {
+  const workload = defineService({
+    name: 'pinger',
+    entry: '../../programs/pinger.mjs',
+    generator: fc.constant({ f: 'ping' }),
+    check: () => true,
+  })
+  const { singles } = planSweep((await surveyPoints(workload)).points, { faults: ['refuse'], seed: '' })
+  expect(singles.map(experimentText)).toEqual(
+    ['', ' with 429', ' with no-response'].map(error => `refuse before POST /ping${error}`),
+  )
 })
