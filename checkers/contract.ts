@@ -8,7 +8,7 @@ import type { Cause } from './catalogue/mistakes.ts'
 import type { GuaranteeSet } from './guarantees.ts'
 import type { Limits } from './isolation/budget.ts'
 import type { VersionOrder } from './isolation/register-versions.ts'
-import type { AbsenceReason, SinkCoverage, SinkRole, SentWrite } from './sinks.ts'
+import type { AbsenceReason, ApiCounts, SinkCoverage, SinkRole, SentWrite } from './sinks.ts'
 import type { Conditions } from '../src/config/conditions.ts'
 import type { CodeCounts } from '../src/base/runtime/code-counts.ts'
 import type { AllowedDamage, StepExemption } from './exemptions.ts'
@@ -218,26 +218,16 @@ export interface Note {
   readonly isOfBaseline?: true
 }
 
-/** What the callers of a service's API have done. */
-export interface ApiCounts {
-  readonly consistency: readonly string[]
-  /** With the final reads. */
-  readonly calls: number
-  /** By operation. */
-  readonly succeeded: Readonly<Record<string, number>>
-  /**
-   * Only for registers and sets with unique values. A read is stale if it lacks a write that was acknowledged before it
-   * began, and as stale as the oldest such write.
-   */
-  readonly staleness?: { readonly reads: number; readonly staleReads: number; readonly maxStaleUs: number }
-}
-
 export interface SinkCounts {
   readonly api?: ApiCounts
   /** Feeds whose records were sent, but of which no side effect was demanded; absent: none. */
   readonly unchecked?: readonly string[]
   /** Topics that a service has subscribed to, and that got no record; absent: none. */
   readonly unfed?: readonly string[]
+  /** The `GET` calls that count as no side effect, because `sinks` does not list them; absent: none. */
+  readonly reads?: readonly string[]
+  /** The lines that have set timers which were too long to wait for; absent: none. */
+  readonly timers?: readonly string[]
   /** All steps that were sent, by the exemption that they needed. The calls of an API are not among them. */
   readonly steps?: { readonly [Account in StepExemption | 'checked' | 'unexcused']?: number }
   /** The steps with the exemption `filtered`, by their sample or else their topic; absent: none. */

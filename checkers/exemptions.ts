@@ -45,7 +45,6 @@ export const VALUE_EXEMPTIONS = {
   idle: { exception: 'idle', label: 'also written without input' },
   intermediate: { exception: 'intermediate', label: 'input of a service' },
   'per-instance': { exception: 'per-instance', label: 'one file for each instance' },
-  undeclared: { exception: 'undeclared', label: 'not named in the definition' },
 } as const satisfies Record<string, Exemption>
 
 /**

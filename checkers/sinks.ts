@@ -105,3 +105,17 @@ export interface SentWrite {
   /** Its sink, if the definition does not name that. */
   readonly unnamedSink?: string
 }
+
+/** What the callers of a service's API have done. */
+export interface ApiCounts {
+  readonly consistency: readonly string[]
+  /** With the final reads. */
+  readonly calls: number
+  /** By operation. */
+  readonly succeeded: Readonly<Record<string, number>>
+  /**
+   * Only for registers and sets with unique values. A read is stale if it lacks a write that was acknowledged before it
+   * began, and as stale as the oldest such write.
+   */
+  readonly staleness?: { readonly reads: number; readonly staleReads: number; readonly maxStaleUs: number }
+}

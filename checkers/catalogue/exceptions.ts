@@ -70,7 +70,7 @@ export const EXCEPTIONS = {
     beyond: '`never-handled`; `wrong-state`, or unknown if no value can be compared',
   },
   intermediate: {
-    evidence: 'One of your programs reads the topic or gets the call, and `sinks` does not list the topic.',
+    evidence: 'One of your programs reads the topic, keeps its state there, or gets the call, and `sinks` does not list the topic.',
     limit: 'It has each step that it has without faults, and its reader has its results once.',
     beyond: '`never-handled`; `handled-twice`; behind a filter, unknown',
   },
@@ -107,11 +107,6 @@ export const EXCEPTIONS = {
     evidence: 'Several instances have rows in their own SQLite files.',
     limit: 'The ids are checked across all files.',
     beyond: '`never-handled`; `handled-twice`',
-  },
-  undeclared: {
-    evidence: 'The definition names neither the topic nor a pattern of the Redis key.',
-    limit: 'It does not show that a step was handled.',
-    beyond: '`never-handled`',
   },
   'replaced-item': {
     evidence:

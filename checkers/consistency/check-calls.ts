@@ -1,6 +1,7 @@
 /** Checks the calls of an API key by key against the consistency that it promises, and counts its stale reads. */
 import { groupBy } from '../../src/base/group-by.ts'
-import type { ApiCounts, CheckContext } from '../contract.ts'
+import type { CheckContext } from '../contract.ts'
+import type { ApiCounts } from '../sinks.ts'
 import { evidenceFor } from '../evidence/evidence.ts'
 import type { CallEvidence } from '../evidence/of-services.ts'
 import { linearizabilityChecker, possibleText } from '../linearizability/linearizability-checker.ts'

@@ -173,6 +173,8 @@ export interface Observed extends ServiceWatch {
   readonly process?: CommandSurvey
   /** The sinks that the service has changed since its first input, with or without ids. */
   readonly written: readonly string[]
+  /** The Redis keys and files without a role that the input has changed, and that are still there. */
+  readonly unlisted?: readonly string[]
   /** All tables of the service's PostgreSQL or MySQL, as sink names. */
   readonly tables: readonly string[]
   readonly history: History

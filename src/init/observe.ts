@@ -146,7 +146,16 @@ function writtenSinks({ steps, writes }: RunObservation): readonly string[] {
   return [...sinks].filter(sink => parseSink(sink).kind !== 'key' && parseSink(sink).name !== '')
 }
 
-type Work = Pick<Observed, 'records' | 'written' | 'sideEffects' | 'state' | 'updated' | 'tables' | 'history'>
+function unlistedSinks({ steps, unlisted }: RunObservation): readonly string[] {
+  const start = Math.min(...steps.flatMap(({ deliveries }) => deliveries))
+  const changed = new Set(unlisted?.writes.flatMap(({ sink, time }) => (time >= start ? sink : [])))
+  return [...changed].filter(sink => unlisted!.state.some(one => one.sink === sink))
+}
+
+type Work = Pick<
+  Observed,
+  'records' | 'written' | 'unlisted' | 'sideEffects' | 'state' | 'updated' | 'tables' | 'history'
+>
 
 const NO_WORK: Work = {
   records: [],
@@ -187,6 +196,7 @@ function workOf({ record, runState }: FinishedRun<ServiceTypes>, given: Resolved
   return {
     records: withSampleWork(records, run, given),
     written: writtenSinks(run),
+    unlisted: unlistedSinks(run),
     sideEffects,
     state: run.state,
     updated,

@@ -82,6 +82,11 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   )
   propose(unused, 'bookkeeping', sink => `without faults, ${sink} got no record, and may be for retries or alerts`)
   propose(possibleLogins.map(endpointOf), 'bookkeeping', sink => `${sink} returned a credential, as a login does`)
+  propose(
+    (observed?.unlisted ?? []).filter(sink => !observed!.claims.has(sink)),
+    'bookkeeping',
+    sink => `input changes ${sink}, as it would a cache, a limit or a log. If that is a result, write {} for it`,
+  )
   const reached = [...(observed?.written ?? []), ...(observed?.process?.writes.map(topicSink) ?? [])].map(entryOf)
   const rejections = [
     ...failures.map(entryOf),

@@ -1,4 +1,6 @@
 /** Tests the `sinks` that `trial init` proposes. */
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { suggestsDeadLetters } from '../../src/base/names/dead-letter-names.ts'
 import type { Draft, Observed } from '../../src/init/draft.ts'
@@ -168,3 +170,19 @@ for (const [runtime, command, tier] of [
     expect(configIn(cwd)).toContain("'topic billed': { delivery: 'at-least-once' }")
     expect(configIn(cwd)).toContain("'topic seen': {}")
   })
+
+it('proposes a role for each Redis key and file that the input changes, but not for a lock', LONG, async () => {
+  const handler = `await redis.set('lock:' + record.id, 1, 'NX'); await redis.incr('rate:' + Math.floor(Date.now() / 1000))
+    await fetch('http://pay.example/bills', { method: 'POST', body: message.value })
+    require('node:fs').appendFileSync('service.log', 'billed ' + record.id + '\\n'); await redis.del('lock:' + record.id)`
+  const cwd = installed({
+    'a.json': '{"id": 17}\n',
+    'main.js': program({ before: "const redis = new (require('ioredis'))(process.env.REDIS_URL)", handler }),
+  })
+  symlinkSync(join(cwd, 'node_modules/kafka-trial/node_modules/ioredis'), join(cwd, 'node_modules/ioredis'))
+  const { stdout } = await trial(cwd, 'init', '--record', 'a.json')
+  expect(proposedIn(cwd), stdout).toEqual([
+    "'file service.log': { role: 'bookkeeping' }",
+    "'key rate:*': { role: 'bookkeeping' }",
+  ])
+})

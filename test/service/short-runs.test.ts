@@ -1,6 +1,5 @@
 /** A campaign saves runs and waits. These faulty services show that it still finds what the savings could hide. */
 import { describe, expect, it } from 'vitest'
-import { without } from '../../src/base/without.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { experimentText } from '../../src/plan/sweep/experiment.ts'
@@ -46,13 +45,12 @@ it('a trial waits for the next tick of a timer that has written a result', LONG,
   expect(await anomaliesOf(plan, workload)).toEqual(['handled-twice'])
 })
 
-it('a random trial finds the loss of late work that short reference runs miss', LONG, async () => {
+it('short reference runs wait for a timer that the baseline does not have', LONG, async () => {
   const workload = receipts('digest-in-memory', WITH_GIFTS)
   expect(await anomaliesOf(await planOf(workload, { operations: 12 }, 'c'), workload)).toEqual(['never-handled'])
   const scenario = [{ fault: 'deploy', point: 'before POST /receipts', nth: 10 }] as const
   const experiment = await planOf(workload, { operations: 12, scenario })
-  expect(await anomaliesOf(experiment, workload)).toEqual([])
-  expect(await anomaliesOf(without(experiment, ['hasShortReferences']), workload)).toEqual(['never-handled'])
+  expect([experiment.hasShortReferences, await anomaliesOf(experiment, workload)]).toEqual([true, ['never-handled']])
 })
 
 it.each([

@@ -2,7 +2,7 @@
  * The names of sinks, such as `table bills`. They are identifiers, not prose: users write them in `times`, and
  * reporters print them in JSON, so their form cannot change.
  */
-const PREFIXES = ['topic', 'table', 'collection', 'key'] as const
+const PREFIXES = ['topic', 'table', 'collection', 'key', 'file'] as const
 
 type Prefix = (typeof PREFIXES)[number]
 

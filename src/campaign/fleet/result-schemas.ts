@@ -49,6 +49,8 @@ const sinkCountsSchema = z.object({
   ),
   unchecked: z.optional(textsSchema),
   unfed: z.optional(textsSchema),
+  reads: z.optional(textsSchema),
+  timers: z.optional(textsSchema),
   steps: z.optional(countsSchema),
   copies: z.optional(count),
   records: count,

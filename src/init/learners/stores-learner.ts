@@ -64,15 +64,9 @@ export const resultKeysLearner: Learner = {
   },
   tell({ stores }: Draft, observed: Observed) {
     const results = stores?.redis?.fields['results'] ?? ''
-    const patterns = patternsOf(observed, observed.records)
-    const [counted, others] = [true, false].map(is => patterns.filter(one => results.includes(quoted(one)) === is))
+    const counted = patternsOf(observed, observed.records).filter(one => results.includes(quoted(one)))
     return {
-      assumes: [
-        ...(counted!.length > 0 ? [`results   keys ${named(counted!)}: take out those that are claims or caches`] : []),
-        ...(others!.length > 0
-          ? [`unchecked keys ${named(others!)}: if they are results, name them in \`redis\``]
-          : []),
-      ],
+      assumes: counted.length > 0 ? [`results   keys ${named(counted)}: take out those that are claims or caches`] : [],
     }
   },
 }

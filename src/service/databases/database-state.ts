@@ -31,9 +31,9 @@ export function databaseRows(runState: ServiceState): readonly SideEffect[] {
   ]
 }
 
-/** Returns the patterns, such as `key lock:*`, of the Redis keys that the definition does not list in `results`. */
-export const undeclaredKeys = (runState: ServiceState): readonly string[] =>
-  fromStores(runState, server => server.undeclaredKeys?.())
+/** Returns the rows of the Redis keys that the definition does not list, in sinks such as `key lock:*`. */
+export const unlistedKeys = (runState: ServiceState): readonly SideEffect[] =>
+  fromStores(runState, server => server.unlistedRows?.())
 
 /** Advances each sequence, so that this run generates other keys than a run with the same input. */
 export function skipGeneratedKeys(runState: ServiceState): void {

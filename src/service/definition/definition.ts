@@ -180,7 +180,7 @@ export interface StoreDefinition {
 /** The Redis or Valkey of a service. */
 export interface RedisDefinition extends StoreDefinition {
   /**
-   * Patterns, as for KEYS, of the keys that are results of the service. Only they count as side effects: a claim or a
+   * Patterns, as for KEYS, of the keys that are results of the service. Other keys are only compared: a claim or a
    * lock must not hide that a record was lost.
    * @default []
    * @example ['invoice:*']
@@ -307,7 +307,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   /** Every definition is strict, so `true` changes nothing, and `false` is refused. */
   readonly strict?: boolean
   /**
-   * Settings for tables, collections, Redis keys, topics and HTTP endpoints. A sink that is not listed is a result.
+   * Settings for tables, collections, Redis keys, files, topics and HTTP endpoints. A sink that is not listed is a
+   * result, but a key or file is then only compared, and a `GET` not checked.
    * @example { 'table outbox': { ignore: ['attempts'] }, 'topic orders-dlq': { role: 'dead-letter' } }
    */
   readonly sinks?: Readonly<Record<string, SinkDefinition>>

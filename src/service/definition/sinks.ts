@@ -111,7 +111,7 @@ function matchesEndpoint(pattern: string, endpoint: string): boolean {
 function matchesEntry(entry: string, sink: string): boolean {
   const wanted = parseSink(entry)
   const given = parseSink(sink)
-  if (wanted.kind !== given.kind || given.kind === 'topic' || given.kind === 'key') return false
+  if (wanted.kind !== given.kind || ['topic', 'key', 'file'].includes(given.kind)) return false
   if (given.kind === 'call') return entry === hostOf(sink) || matchesEndpoint(entry, sink)
   const [name, whole] = [wanted.name, given.name].map(text => text.replaceAll('"', '').toLowerCase())
   const table = whole!.split(' in ')[0]!

@@ -28,6 +28,7 @@ import { clientsOf, hasOnlyOperations } from './operations/definition.ts'
 import { ModuleClient } from './operations/module-client.ts'
 import { feedIndexOf } from '../../config/input.ts'
 import type { Parts } from './workload/define-service.ts'
+import type { KnownTimers } from './traffic/timer-wait.ts'
 import type { HostContext } from './service-state.ts'
 
 const OTHER_VERSION = 'the plan was made with another version of the definition'
@@ -46,12 +47,17 @@ function checkSends({ name, feeds }: ResolvedService, { operations }: HostContex
       )
 }
 
+interface ShownByBaseline {
+  readonly loadedFeeds?: readonly string[]
+  readonly timers?: KnownTimers | undefined
+}
+
 export function* runHost(
   definition: ResolvedService,
   runtime: ServiceRuntime,
   parts: Parts,
   context: HostContext,
-  loaded: readonly string[],
+  { loadedFeeds: loaded = [], timers }: ShownByBaseline = {},
 ) {
   const operations = [...context.allOperations, ...stepsOf(context.runState.given.recoveryInput?.series)]
   const surroundings = TrialFeeds.of(definition, parts.schemas, operations, context.runState)
@@ -66,7 +72,7 @@ export function* runHost(
   } else if (database !== undefined) database.run(context, surroundings.seeds)
   else {
     yield* awaitLoadedFeeds(context, loaded, surroundings)
-    yield* runProgram(definition, runtime, parts, context)
+    yield* runProgram(definition, runtime, parts, context, timers)
   }
 }
 
@@ -75,6 +81,7 @@ function runProgram(
   runtime: ServiceRuntime,
   { programs, folder, sqlite }: Parts,
   context: HostContext,
+  knownTimers: KnownTimers | undefined,
 ): Task<void> {
   const { spec, operations } = context
   const run = operations.find(operation => operation.f === 'run')!
@@ -95,6 +102,7 @@ function runProgram(
     ...startOptions(program.definition, folder, brokers, databases, hasRegistry(definition)),
     stores,
     root: folder,
+    definition,
     hosts: new HostNames(programs, host => context.orchestrator.isServing(host)),
     gracePeriodMs: program.definition.gracePeriodMs,
     feeders: [...feederHosts(FEEDERS), CALLER_HOST, SERVICE_OPERATOR_HOST],
@@ -108,6 +116,8 @@ function runProgram(
     awaitsInput: () => awaitsRecoverySteps(context, definition),
     expected: {
       deployment,
+      knownTimers,
+      hasCheck: definition.check !== undefined,
       feeds: definition.feeds,
       lateTopics: context.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : [name])),
       addedPartitions: context.allOperations.flatMap(one =>

@@ -65,6 +65,16 @@ export interface CodeLine {
   readonly callers?: readonly CodeLine[]
 }
 
+/** A timer that the user's code has set, by itself or through a library. */
+export interface ProgramTimer {
+  readonly line: CodeLine
+  /** The line with its callers. */
+  readonly site: string
+  readonly delayUs: Micros
+  /** Returns another value each time that the timer starts, and undefined while it is not pending. */
+  readonly turn: () => unknown
+}
+
 interface OpenedDatabase {
   /** The path is undefined for an in-memory database. */
   readonly path: string | undefined
@@ -201,6 +211,9 @@ export interface Surroundings {
   threw?(error: string, line: CodeLine, caughtBy?: string): void
   /** Is called when the service changes a file, or reads one that it has written. */
   usedFile?(use: FileAccess, path: string, detail: Uint8Array | string): void
+  /** Is called when a file gets these bytes. `onHost` is the host's path for a file of the project. */
+  readonly wroteFile?: (path: string, onHost: string | undefined, bytes: Uint8Array) => void
+  readonly setsTimer?: ((timer: ProgramTimer) => void) | undefined
   /** Is called when a call to a native add-on is refused, after which the service differs from production. */
   refused?(sentence: string): void
   /** Is called when a broker closes a connection because it does not support the version of a request. */

@@ -28,6 +28,7 @@ import { DelayedCalls } from './dependencies/delayed-calls.ts'
 import { SlowCalls } from './workload/added-latency.ts'
 import { ObtainedCredentials } from './dependencies/obtained-credentials.ts'
 import { OperationLog } from './operation-log.ts'
+import { ServiceFiles } from './service-files.ts'
 import { RowWrites } from './row-writes.ts'
 import type { SideEffect } from '../side-effects.ts'
 import { ExperimentState } from './workload/experiment-state.ts'
@@ -89,12 +90,15 @@ export class ServiceState extends UserState<ServiceSettings> {
   readonly serviceCalls: ServiceCall[] = []
   /** For each host, the function that records the calls of its latest process. */
   readonly callRecorders = new Map<string, NoteCall>()
+  /** The sink of each `GET` that has gone to an outside host since the first input, unless `sinks` lists it. */
+  readonly unlistedReads: string[] = []
   readonly delayedCalls = new DelayedCalls()
   readonly slowCalls = new SlowCalls()
   readonly obtainedCredentials = new ObtainedCredentials()
 
   // The writes.
   readonly operationLog = new OperationLog()
+  readonly files = new ServiceFiles()
   readonly rowWrites = new RowWrites()
   /** The sink of each kind of write, by the name of the injection point before it. That of an HTTP call has its host. */
   readonly sentWrites = new Map<string, string>()

@@ -110,8 +110,10 @@ export interface FinalState {
    * and purges, and feeds in which the records of the services cannot be told from the input.
    */
   readonly uncheckable?: readonly string[]
-  /** Sinks that were written, but are no part of `state`, because the definition does not name them. */
+  /** Topics that were written, but are no part of `state`: the services read them, or keep their own state there. */
   readonly undeclared: readonly string[]
+  /** The Redis keys and files that the definition does not list, and the writes to them. */
+  readonly unlisted?: { readonly state: readonly SideEffect[]; readonly writes: readonly SinkWrite[] }
 }
 
 /** What the processes have logged, and how they have ended. */
@@ -148,6 +150,8 @@ export interface LoggedError {
 /** What the calls to outside hosts have shown, apart from their writes. */
 interface CallsRecord {
   readonly origins: readonly string[]
+  /** The sink of each `GET` since the first input that `sinks` does not list. */
+  readonly unlistedReads: readonly string[]
   /** The responses of faults that have hit a call, with the origin of that call. */
   readonly injectedResponses: ReadonlyMap<InjectedResponse, string>
   /** The sinks of the calls whose response has come back in an `Authorization` header, and the lifetimes of those. */

@@ -40,6 +40,9 @@ export interface TrafficRecord extends SeenOfClients {
   readonly arrivals: readonly (readonly [id: number, time: Micros])[]
   /** The run waited only briefly for late work. */
   readonly wasShort: boolean
+  /** The sites of the timers that simulated programs have set, and the timers that were too long to wait for. */
+  readonly timerSites?: ReadonlySet<string> | undefined
+  readonly laterTimers?: readonly LaterTimer[] | undefined
   /** The services were still working when the time of the run was over. */
   readonly wasCutShort: boolean
   /** The partitions that were left unread. */
@@ -51,6 +54,13 @@ export interface TrafficRecord extends SeenOfClients {
   readonly whyTooEarly: string | undefined
   /** The most bytes that a fetch has asked for from one partition. */
   readonly fetchBytes: number | undefined
+}
+
+export interface LaterTimer {
+  /** The line of the user's code that has set it. */
+  readonly source: string
+  /** The baseline has no such timer, so an error may have started it. */
+  readonly isNew: boolean
 }
 
 export interface ReadTopic {

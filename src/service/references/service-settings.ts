@@ -15,7 +15,7 @@ export interface ServiceSettings extends RunSettings {
   readonly serialInput?: SerialInput
   /** New steps follow the faults, to check the recovery. */
   readonly recoveryInput?: RecoveryInput
-  /** The services get `LONG_QUIET_US` for work that comes late. */
+  /** The services get `LONG_QUIET_US` for work that comes late, and the run waits for all their timers. */
   readonly waitsLong?: boolean
   /** These programs must not leave these topics. */
   readonly mustFollow?: readonly ReadTopic[]

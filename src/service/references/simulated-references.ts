@@ -26,6 +26,10 @@ import type { InputOperation } from '../../config/input.ts'
 import { withAims } from '../hosting/injection/aimed-input.ts'
 import { withFailureResponses } from '../definition/failure-responses.ts'
 import { withFurtherErrors } from '../../plan/sweep/refusals.ts'
+import { Sinks } from '../definition/sinks.ts'
+import { hasOnlyOperations } from '../hosting/operations/definition.ts'
+import { QUIET_US } from '../hosting/traffic/quiet-periods.ts'
+import type { KnownTimers } from '../hosting/traffic/timer-wait.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { CoverageRecord, ServiceRecord } from '../record/service-record.ts'
 import type { ServiceRuns, ServiceSettings } from './service-settings.ts'
@@ -74,6 +78,9 @@ export class SimulatedReferences {
 
   /** The feeds that the service loads at its start. The first baseline shows them, and each later run fills them. */
   loadedFeeds: readonly string[] = []
+
+  /** Undefined until the baseline has run. */
+  timers: KnownTimers | undefined = undefined
 
   private readonly minSteps: number
 
@@ -171,6 +178,7 @@ export class SimulatedReferences {
       this.loadedFeeds = [...this.loadedFeeds, ...loaded]
       return this.baseline(runs)
     }
+    this.timers = { sites: record.traffic?.timerSites ?? new Set(), haveWork: hasTimedWork(run, this.definition) }
     this.survey = survey
     this.hasIsolatedWrites = record.hasIsolatedWrites
     this.coverage = coverage
@@ -178,8 +186,11 @@ export class SimulatedReferences {
     return (this.shared.baseline = run)
   }
 
-  async findLoadedFeeds(runs: ServiceRuns): Promise<void> {
-    if (this.loadableFeeds.length > 0) await this.baseline(runs)
+  /** Makes the baseline if a trial depends on it: for the feeds to fill, and the timers to wait for. */
+  async prepareTrial(runs: ServiceRuns): Promise<void> {
+    const { definition } = this
+    const isCompared = definition.defaultCheck && !hasOnlyOperations(definition)
+    if (isCompared || this.loadableFeeds.length > 0) await this.baseline(runs)
   }
 
   private get loadableFeeds(): readonly string[] {
@@ -189,7 +200,7 @@ export class SimulatedReferences {
 
   /** A baseline with few steps, which only shows whether the service accepts its input. */
   briefBaseline(runs: ServiceRuns, steps: number): Promise<RunObservation> {
-    return this.serial(runs, 'baseline', { followsRows: true }, {}, steps)
+    return this.serial(runs, 'baseline', { followsRows: true }, { waitsLong: true }, steps)
   }
 
   private async serial(...given: Parameters<SimulatedReferences['runSerially']>): Promise<RunObservation> {
@@ -214,6 +225,15 @@ export class SimulatedReferences {
 
 const sizeOf = (runs: ReadonlyMap<string, RunObservation>): number =>
   [...runs.values()].reduce((sum, { steps }) => sum + STEPS_PER_RUN + steps.length, 0)
+
+/** Whether a write that is checked or compared has come so late that a timer may have made it. */
+function hasTimedWork(baseline: RunObservation, definition: ResolvedService): boolean {
+  const sinks = new Sinks(definition)
+  const all = [...baseline.writes, ...(baseline.unlisted?.writes ?? [])]
+  return (
+    longestDelayOf({ ...baseline, writes: all.filter(({ sink }) => sinks.of(sink).role !== 'bookkeeping') }) > QUIET_US
+  )
+}
 
 /** The baseline has waited for a minute, and so has shown how late the work of the service can come. */
 function idleTimeOf(baseline: RunObservation): Micros | undefined {

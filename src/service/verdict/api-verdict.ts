@@ -12,7 +12,7 @@ import {
   whyFinalReadsFail,
 } from '../../../checkers/consistency/check-calls.ts'
 import { mayHaveWritten, openItemReads, writtenValue } from '../../../checkers/consistency/created-items.ts'
-import type { ApiCounts } from '../../../checkers/contract.ts'
+import type { ApiCounts } from '../../../checkers/sinks.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { shortened } from '../../base/text/shortened.ts'
 import { apiOf, type ServiceApi } from '../hosting/api/service-api.ts'

@@ -12,6 +12,7 @@ import { Sinks } from '../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from './observation/observation.ts'
 import { checkIds } from './ids/check-ids.ts'
 import { compareState } from './state/compare-state.ts'
+import { withUnlistedSinks } from './state/unlisted-sinks.ts'
 import type { IdExemptions, ServiceComparison } from './comparison.ts'
 import { findIdExemptions, withLateDeadLettersWithoutId } from './exemptions/id-exemptions.ts'
 import { checkedRunOf, idFindings, reportedSteps } from './ids/id-findings.ts'
@@ -146,6 +147,8 @@ async function compareWith(
   // makes the remaining checks.
   if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined)
     return idComparison
+  // A timer that is too long to wait for may still bring these results.
+  if (trial.realTime === undefined && checkedSteps.some(({ outcome }) => outcome === 'pending')) return idComparison
   // A known bug may yet excuse these findings, so the results of all other steps are still compared.
   const reported = reportedSteps(
     findings.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP && !allowed.includes(anomaly)),
@@ -159,6 +162,7 @@ async function compareWith(
   if (withLate !== undefined) return compareWith(withLate, references, compared, stateCheck)
   const comparison: Mutable<ServiceComparison> = { ...idComparison, state }
   if (!isFull) return comparison
+  comparison.state = await withUnlistedSinks(state, references, sinks, definition)
 
   const shortfalls = allowed.includes('never-handled') ? [] : await findShortfalls(checkedSteps, references, sinks)
   const lateRepeat = await findLateRepeat(checkedSteps, references, idComparison, sinks)

@@ -5,6 +5,7 @@
  * Three keys express doubt. `uncertain` is about one sink of a step, `unconfirmed` about whether a step has any effect,
  * and `unknown` about the whole state comparison.
  */
+import { VALUE_EXEMPTIONS } from '../../../checkers/exemptions.ts'
 import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
 import type { ServiceBaseline } from './baseline/baseline.ts'
 
@@ -111,6 +112,7 @@ export type StateUnknown =
   | 'unaccounted-record'
   | 'after-finding'
   | 'rows-vary'
+  | 'sink-role-needed'
 
 /** A step has fewer records in an intermediate topic than without faults. */
 export interface TopicShortfall {
@@ -175,8 +177,13 @@ export interface ServiceComparison {
   readonly variantRejection?: string
 }
 
+/** Up to version 0.8.0, the sinks that the definition did not name had a reason of their own not to be compared. */
+const withKnownReason = ({ reason, ...coverage }: SinkCoverage): SinkCoverage =>
+  reason !== undefined && reason in VALUE_EXEMPTIONS ? { ...coverage, reason } : coverage
+
 /** A recording may have a further kind of step that leaves the trial unknown. */
-export function readComparison(stored: ServiceComparison): ServiceComparison {
+export function readComparison({ state, ...others }: ServiceComparison): ServiceComparison {
+  const stored = { ...others, ...(state && { state: { ...state, coverage: state.coverage.map(withKnownReason) } }) }
   const { mayBeDropped, ...exceptions }: IdExemptions & { mayBeDropped?: readonly number[] } = stored.exceptions
   if (mayBeDropped === undefined) return stored
   return { ...stored, exceptions: { ...exceptions, unconfirmed: [...(exceptions.unconfirmed ?? []), ...mayBeDropped] } }

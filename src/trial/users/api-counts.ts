@@ -1,5 +1,5 @@
 /** Adds up, and puts into words, the calls of a service's API and how stale its reads were. */
-import type { ApiCounts } from '../../../checkers/contract.ts'
+import type { ApiCounts } from '../../../checkers/sinks.ts'
 import { count, duration, listed } from '../../base/text/words.ts'
 
 export function addApiCounts(sum: ApiCounts, more: ApiCounts): ApiCounts {

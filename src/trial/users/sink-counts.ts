@@ -6,6 +6,7 @@ import { count } from '../../base/text/words.ts'
 import { coverageLines, mergeCoverage, uncomparedParts } from './sink-coverage.ts'
 import { addApiCounts, apiParts } from './api-counts.ts'
 import { STEP_EXEMPTIONS } from '../../../checkers/exemptions.ts'
+import { SHORTEN_TIMER } from '../../service/record/timer-limit.ts'
 import { shortList } from '../../base/text/short-list.ts'
 
 type Place = SinkCounts['places'][number]
@@ -36,8 +37,9 @@ export const sinkCountsOf = (results: readonly CheckResult[]): SinkCounts | unde
 /** The sum does not depend on the order in which trials end. */
 export function addSinkCounts(sum: SinkCounts | undefined, more: SinkCounts): SinkCounts {
   const all = [...(sum?.places ?? []), ...more.places]
-  const unchecked = [...new Set([...(sum?.unchecked ?? []), ...(more.unchecked ?? [])])].sort()
-  const unfed = [...new Set([...(sum?.unfed ?? []), ...(more.unfed ?? [])])].sort()
+  const lists = (['unchecked', 'unfed', 'reads', 'timers'] as const)
+    .map(field => [field, [...new Set([...(sum?.[field] ?? []), ...(more[field] ?? [])])].sort()] as const)
+    .filter(([, names]) => names.length > 0)
   const steps = ACCOUNTS.map(([code]) => [code, (sum?.steps?.[code] ?? 0) + (more.steps?.[code] ?? 0)] as const)
   const copies = (sum?.copies ?? 0) + (more.copies ?? 0)
   const sumsOf = (field: 'filtered' | 'orderedPairsBySink') =>
@@ -50,8 +52,7 @@ export function addSinkCounts(sum: SinkCounts | undefined, more: SinkCounts): Si
   const hasState = (sum?.state ?? more.state) !== undefined
   const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)
   return {
-    ...(unchecked.length === 0 ? {} : { unchecked }),
-    ...(unfed.length > 0 && { unfed }),
+    ...Object.fromEntries(lists),
     ...((sum?.steps ?? more.steps) && { steps: Object.fromEntries(steps.filter(([, amount]) => amount > 0)) }),
     ...(copies > 0 && { copies }),
     ...(filtered.length > 0 && { filtered: Object.fromEntries(filtered) }),
@@ -192,6 +193,8 @@ export function checkedParts(counts: SinkCounts): { checked: string[]; notChecke
       ...part('', allowed, ' (remove it from `allowed`)'),
       ...part('the records of ', unchecked, ' (remove `checked: false`)'),
       ...part('', unfedTopics(counts), ` (${UNFED}: if others write to it, add it to \`feeds\`)`),
+      ...part('effects of ', counts.reads ?? [], ' (if such a call changes something, list it in `sinks`)'),
+      ...part('work after the timer at ', counts.timers ?? [], ` (${SHORTEN_TIMER})`),
       ...part('ignored input of ', Object.keys(counts.filtered ?? {}), ' (it changes no compared value)'),
       ...uncomparedParts(state),
       ...part('a loss that a repeat hides in ', sinksWithoutIds(counts), ' (write the id of the input there)'),

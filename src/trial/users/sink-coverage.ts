@@ -21,7 +21,6 @@ const REMEDIES: Readonly<Record<UncomparedReason, string>> = {
   idle: 'add input that changes it',
   intermediate: 'test its writer alone',
   'per-instance': 'set `instances: 1`',
-  undeclared: 'add it to `writes` or `redis.results`',
 }
 
 const labelOf = (reason: UncomparedReason): string => VALUE_EXEMPTIONS[reason].label

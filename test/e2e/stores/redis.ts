@@ -41,7 +41,7 @@ export const REDIS: StoreCases = {
     },
     {
       name: 'bullmq',
-      definition: { ...common, entry: 'queue.js', redis: true },
+      definition: { ...common, entry: 'queue.js', redis: true, sinks: { 'key bull:*': { role: 'bookkeeping' } } },
       mistake: {
         does: 'lets BullMQ number its jobs',
         file: 'queue.js',

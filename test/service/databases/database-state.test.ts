@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { databaseRows, skipGeneratedKeys, undeclaredKeys } from '../../../src/service/databases/database-state.ts'
+import { databaseRows, skipGeneratedKeys, unlistedKeys } from '../../../src/service/databases/database-state.ts'
 import { Databases } from '../../../src/service/databases/mysql/databases.ts'
 import { MYSQL } from '../../../src/service/databases/mysql/engine.ts'
 import { Mysqld } from '../../../src/service/databases/mysql/mysqld.ts'
@@ -220,7 +220,7 @@ describe('the writes, errors and rows', LONG, () => {
     ])
     expect(failed).toEqual([['key totals', '', false]])
     expect(rows).toMatchObject([{ key: ['$key'] }, { key: ['$key', 'value'], row: { value: 'all', score: '5' } }])
-    expect(undeclaredKeys(runState)).toEqual(['key lock:*'])
+    expect(unlistedKeys(runState)).toMatchObject([{ sink: 'key lock:*', row: { value: '1' } }])
   })
 })
 

@@ -4,8 +4,10 @@ const { Kafka, logLevel } = require('kafkajs')
 const kafka = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const consumer = kafka.consumer({ groupId: 'notifier', sessionTimeout: 6000, heartbeatInterval: 1000 })
 
+// It counts the seconds, because a trial would see one long timer and wait for it.
+const after = (seconds, work) => (seconds === 0 ? work() : void setTimeout(after, 1000, seconds - 1, work))
 const post = (path, body) =>
-  fetch(`http://mail.example.com/${path}`, { method: 'POST', body }).catch(() => setTimeout(post, 60_000, path, body))
+  fetch(`http://mail.example.com/${path}`, { method: 'POST', body }).catch(() => after(60, () => post(path, body)))
 
 async function eachMessage({ topic, partition, message }) {
   await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])

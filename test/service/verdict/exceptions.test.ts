@@ -208,7 +208,6 @@ const VALUES: Record<UncomparedReason, Pair> = {
   ),
   intermediate: sameModel(forwarding(claims), TWICE, DOWN, 'never-handled'),
   'per-instance': sameModel({ handle: bills, trial: { state: inOwnFiles } }, SIX, TWICE, 'handled-twice'),
-  undeclared: sameModel({ handle: bills, trial: { undeclared: ['key lock:*'] } }, SIX, DROP, 'never-handled'),
 }
 
 it.each(Object.entries(VALUES))(

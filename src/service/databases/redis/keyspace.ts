@@ -1,6 +1,6 @@
 /**
- * Manages the Redis data of one trial. It expires keys in virtual time, takes snapshots, and reads the keys that the
- * definition lists as `results`.
+ * Manages the Redis data of one trial. It expires keys in virtual time, takes snapshots, and reads the keys for the
+ * checks.
  */
 import type { Millis } from '../../../base/time.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
@@ -27,10 +27,18 @@ export class Keyspace {
   private readonly results: readonly string[]
   /** Expired result keys, by database and key. They still count as side effects. */
   private readonly expired = new Map<string, StoredKey>()
+  /** The other expired keys. Runs differ in length, so they are compared with their last value. */
+  private readonly expiredUnlisted = new Map<string, StoredKey>()
 
   constructor(process: RedisProcess, results: readonly string[]) {
     this.process = process
     this.results = results
+  }
+
+  /** Notes a write that has taken effect. A lock that has expired, and was then taken and released, leaves nothing. */
+  wrote(command: Command): PendingWrite {
+    this.expiredUnlisted.delete(command[1] ?? '')
+    return this.writeOf(command)
   }
 
   /** Describes a write command for `RowWrites`. */
@@ -53,6 +61,7 @@ export class Keyspace {
     if (now <= this.soonest) return false
     const { process, events } = this
     for (const [name, stored] of this.contents(String(now))) this.expired.set(name, stored)
+    for (const stored of this.unlisted(String(now))) this.expiredUnlisted.set(stored.key, stored)
     // Turn notifications off, because the server would announce `del`. The `expired` events are published below.
     if (events !== '') process.call(['config', 'set', EVENTS, ''])
     const [soonest, gone] = itemsOf(process.evaluate(SWEEP, String(now)))
@@ -101,10 +110,17 @@ export class Keyspace {
     return this.read('*').flatMap(stored => effectsOfKey({ ...stored, pattern: patternOfKey(stored.key) }))
   }
 
-  /** Returns the patterns of the keys that `results` does not cover. */
-  undeclared(): readonly string[] {
-    const others = this.read('*').filter(({ key }) => this.resultAmong([key]) === undefined)
-    return [...new Set(others.map(({ key }) => `key ${patternOfKey(key)}`))]
+  /** Returns the rows of the keys that `results` does not cover. */
+  unlistedRows(): readonly SideEffect[] {
+    const present = this.unlisted()
+    const keys = new Set(present.map(({ key }) => key))
+    return [...[...this.expiredUnlisted.values()].filter(({ key }) => !keys.has(key)), ...present].flatMap(rowsOfKey)
+  }
+
+  private unlisted(...expiredAt: readonly string[]): readonly StoredKey[] {
+    return this.read('*', ...expiredAt)
+      .filter(({ key }) => this.resultAmong([key]) === undefined)
+      .map(stored => ({ ...stored, pattern: patternOfKey(stored.key) }))
   }
 
   private resultAmong(keys: readonly string[]): string | undefined {

@@ -109,8 +109,8 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     return this.keyspace.rows()
   }
 
-  undeclaredKeys(): readonly string[] {
-    return this.keyspace.undeclared()
+  unlistedRows(): readonly SideEffect[] {
+    return this.keyspace.unlistedRows()
   }
 
   otherData(): readonly SideEffect[] {

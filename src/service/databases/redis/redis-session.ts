@@ -245,7 +245,7 @@ export class RedisSession implements StoreSession {
       redis.log?.wrote(redis.machine)
       client.committed()
       if (isLease) redis.machine.env.observe({ kind: 'database-commit', phase: 'leased', client: client.peer })
-      const done = writes.filter(call => !refused.includes(call)).map(call => redis.keyspace.writeOf(call))
+      const done = writes.filter(call => !refused.includes(call)).map(call => redis.keyspace.wrote(call))
       redis.machine.rowWrites.commit(done, redis.machine.env.now())
       client.changed(done.flatMap(({ ids, isUndeclared }) => (isUndeclared ? [] : [...ids])))
     } else if (mayWrite) {

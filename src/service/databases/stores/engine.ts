@@ -44,8 +44,8 @@ export interface StoreServer<Definition extends StoreDefinition = StoreDefinitio
   effects(): readonly SideEffect[]
   /** Returns the rows for the state comparison. See `databaseRows`. */
   rows(): readonly SideEffect[]
-  /** Names the kinds of keys that `rows` leaves out. */
-  undeclaredKeys?(): readonly string[]
+  /** Returns the rows of the keys that `rows` leaves out. */
+  unlistedRows?(): readonly SideEffect[]
   /** Skips about `count` values of each counter from which the store generates keys. */
   skipGeneratedKeys?(count: number): void
   /** Returns data that count as side effects only if the definition says so, for `trial init` to suggest. */

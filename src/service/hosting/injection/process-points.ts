@@ -78,8 +78,9 @@ export class ProcessPoints {
     )
   }
 
-  call(phase: Phase, request: HttpRequest): void {
-    const step = messageOfCall(request, this.records.has, this.records.follow)
+  call(phase: Phase, request: HttpRequest, isWrite: boolean): void {
+    const kind = isWrite ? 'write' : 'read'
+    const step = { ...messageOfCall(request, this.records.has, this.records.follow), kind } as const
     for (const name of [step.name, withHost(step.name, step.scope!)]) this.pass(phase, { ...step, name }, null)
   }
 

@@ -15,6 +15,8 @@ import { Handles } from './handles.ts'
 import type { Mounts } from './mounts.ts'
 import type { StackFormatter } from './stacks.ts'
 import { NO_CHAIN } from '../../../simulator/api/node/pace.ts'
+import type { Timeout } from '../../../simulator/api/node/timers.ts'
+import { ProgramTimers } from './program-timers.ts'
 import { lineOfTimer } from './user-lines.ts'
 import { noteDrained, noteRunning, type Runner } from './thread.ts'
 import type { CodeLine, Surroundings } from '../runtime.ts'
@@ -38,6 +40,7 @@ export class Incarnation implements Runner {
   readonly env: Env
   readonly handles: Handles
   readonly mounts: Mounts
+  readonly programTimers: ProgramTimers
   /** The service's `Error.prepareStackTrace`. */
   formatStack: StackFormatter | undefined = undefined
   /** The `process` of the service, with its listeners. */
@@ -77,6 +80,7 @@ export class Incarnation implements Runner {
     this.mounts = mounts
     this.surroundings = surroundings
     this.env = surroundings.env
+    this.programTimers = new ProgramTimers(surroundings)
     this.handles = new Handles(this.env, () => this.endIdle())
   }
 
@@ -95,8 +99,9 @@ export class Incarnation implements Runner {
     })
   }
 
-  /** Keeps the line of the user's code that starts a timer, for the trace. */
-  noteTimer(timer: object): void {
+  /** Tells the run of a timer, and keeps the line of the user's code that starts it for the trace. */
+  noteTimer(timer: Timeout): void {
+    this.programTimers.note(timer)
     const line = this.env.isTraced ? lineOfTimer() : undefined
     if (line !== undefined) this.userTimers.set(timer, line)
   }

@@ -32,5 +32,7 @@ export async function adaptDefaultCheck(definition: ResolvedService, runs: Servi
       notes.push({ kind: 'sink', sink: shown, amount: 1, text, isOfBaseline: true })
     }
   }
+  for (const { sink, time } of observed.unlisted?.writes ?? [])
+    if (time >= beganAt) sinks[sink] = { role: 'bookkeeping' }
   return { definition: { ...definition, sinks }, notes }
 }

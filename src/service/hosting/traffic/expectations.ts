@@ -2,6 +2,7 @@
 import type { Feed } from './loaded-topics.ts'
 import type { Deployment } from '../../../config/workload.ts'
 import type { LateWorkOptions } from './late-work.ts'
+import type { KnownTimers } from './timer-wait.ts'
 
 /** What the plan and the definition say about the services. */
 export interface Expectations extends LateWorkOptions {
@@ -10,6 +11,9 @@ export interface Expectations extends LateWorkOptions {
    * its groups are new, and `LateWork` is not used.
    */
   readonly deployment: Deployment | undefined
+  readonly knownTimers?: KnownTimers | undefined
+  /** A trial cannot know which late work the user's `check` expects. */
+  readonly hasCheck?: boolean
   readonly feeds?: readonly Feed[]
   readonly lateTopics?: readonly string[]
   /** The partitions that an operator adds, as `topic-partition`. */

@@ -3,15 +3,13 @@
  * or a batch that is flushed later. A record makes progress when its id first reaches a destination (a "way": a topic,
  * the database or an HTTP endpoint). A heartbeat or an endless retry is therefore no progress.
  */
-import { type Micros, msToUs } from '../../../base/time.ts'
+import type { Micros } from '../../../base/time.ts'
 import type { ByteTap } from '../runtime.ts'
 import { idsIn } from '../../side-effects.ts'
 import { type RowWrite, TIMER_US } from '../../record/writes.ts'
+import { LONG_QUIET_US, QUIET_US } from './quiet-periods.ts'
+import type { TimerWait } from './timer-wait.ts'
 
-/** This period without activity is longer than clients wait between two attempts. */
-export const QUIET_US = msToUs(8_000)
-/** This period without activity is longer than the interval of a job that runs every minute. */
-export const LONG_QUIET_US = msToUs(65_000)
 /** Writes without an id may be work on records too. After this time without progress they count as background work. */
 const OWN_WRITES_US = 2 * LONG_QUIET_US
 /** The part of a plan's time for recovery that is meant for late work. */
@@ -22,6 +20,8 @@ export interface LateWorkOptions {
   readonly waitsLong: boolean
   /** They also get it once a timer has written a result, because its next tick may write that result again. */
   readonly waitsForTimers?: boolean
+  /** Absent for real processes, whose timers are not seen. */
+  readonly timers?: TimerWait | undefined
   /** A record is only done when its id has been sent to a topic. */
   readonly expectsRecords: boolean
   /** With a backlog or slow calls, a worker may need minutes to move all records from one table to the next. */
@@ -35,11 +35,12 @@ export class LateWork {
   private readonly ways = new Map<number, Set<string>>()
   /** When each id was last fetched. */
   private readonly fetchedAt = new Map<number, Micros>()
+  private lastFetchAt: Micros = 0
   private hasTimer = false
   private readonly onWrite: ((id: number) => void) | undefined
   /** When an id was last fetched for the first time, or reached a new destination. */
   progressAt: Micros = 0
-  /** The trial ended after only `QUIET_US`, so more work may have been pending. */
+  /** The trial ended after only `QUIET_US`, or before a timer, so more work may have been pending. */
   wasShort = false
   /** True while a store holds work on records that is still to be done. */
   isQueued: () => boolean = () => false
@@ -55,7 +56,7 @@ export class LateWork {
 
   fetched(ids: Iterable<number>): void {
     for (const id of ids) {
-      this.fetchedAt.set(id, this.now())
+      this.fetchedAt.set(id, (this.lastFetchAt = this.now()))
       if (this.ways.has(id)) continue
       this.ways.set(id, new Set())
       this.firstFetchAt ??= this.now()
@@ -97,9 +98,13 @@ export class LateWork {
   /** @param workedAt when a service last changed anything */
   isOver(workedAt: Micros): boolean {
     if (!this.isQuiet(workedAt)) return false
-    if (!this.isQueued()) return true
-    this.wasShort = false
-    return false
+    const { timers } = this.options
+    if (this.isQueued() || timers?.isWaiting(this.now(), Math.max(this.progressAt, this.lastFetchAt))) {
+      this.wasShort = false
+      return false
+    }
+    this.wasShort ||= timers?.skipsSome === true
+    return true
   }
 
   private isQuiet(workedAt: Micros): boolean {

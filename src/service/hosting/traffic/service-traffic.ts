@@ -19,7 +19,9 @@ import { BrokerConnection, positionsOf } from './broker-connection.ts'
 import { Blockages, type UnreadPartition } from './client-stalls.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import { KeylessRetries } from './keyless-retries.ts'
-import { LATE_WORK_MS, LateWork, LONG_QUIET_US, QUIET_US } from './late-work.ts'
+import { LATE_WORK_MS, LateWork } from './late-work.ts'
+import { LONG_QUIET_US, QUIET_US } from './quiet-periods.ts'
+import { type TimerWait, timerWaitOf } from './timer-wait.ts'
 import { Rereads } from './rereads.ts'
 import { SeenRecords } from './seen-records.ts'
 import { noteSettings } from './wire-settings.ts'
@@ -72,6 +74,7 @@ export class ServiceTraffic {
   readonly deployment: Deployment | undefined
   readonly groups: GroupOffsets | undefined
   readonly lateWork: LateWork | undefined
+  readonly timers: TimerWait | undefined
   readonly loadedTopics: LoadedTopics | undefined
   /** The services were still working when the time of the trial ran out. */
   wasCutShort = false
@@ -117,7 +120,9 @@ export class ServiceTraffic {
     // Only under conditions may a worker need minutes to move its rows.
     const rows = Object.keys(facts.conditions).length > 0 ? runState.rowWrites : undefined
     const waitsForTimers = facts.isSimulatedService === true
-    this.lateWork = deployment && new LateWork(now, { ...expected, rows, waitsForTimers }, id => this.rereads.wrote(id))
+    this.timers = timerWaitOf({ facts, runState }, expected)
+    const options = { ...expected, rows, waitsForTimers, timers: this.timers }
+    this.lateWork = deployment && new LateWork(now, options, id => this.rereads.wrote(id))
   }
 
   /** Returns the instance that all services of a trial share. It outlives their processes. */

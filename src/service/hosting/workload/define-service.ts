@@ -180,7 +180,7 @@ function serviceMembers(
       StoreHost.throwFailures(stores)
       postgres?.throwFailure()
     },
-    client: context => runHost(definition, runtime, parts, context, references?.loadedFeeds ?? []),
+    client: context => runHost(definition, runtime, parts, context, references),
     drain(context) {
       const surroundings = TrialFeeds.of(definition, schemas, context.operations, context.runState)
       surroundings.throwFailure()
@@ -229,7 +229,7 @@ function simulatedService(
   const workload: EntryWorkload<ServiceTypes> = {
     ...serviceMembers(definition, inProcessNode, parts, references),
     kind: 'service',
-    beforeTrial: runs => references.findLoadedFeeds(runs),
+    beforeTrial: runs => references.prepareTrial(runs),
     ...checksOf(definition),
     injectionPoints: runs => references.injectionPoints(runs, hide, folder),
     overwritingSteps: all => overwritingSteps(definition, references.knownBaseline, all),

@@ -10,7 +10,7 @@ import type { DrainContext, DrainResult } from '../../../../workloads/contract.t
 import { drainForUser } from '../../../../workloads/user/fed-topics.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
 import type { TopicSpec } from '../../../config/workload.ts'
-import { databaseRows, undeclaredKeys } from '../../databases/database-state.ts'
+import { databaseRows, unlistedKeys } from '../../databases/database-state.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
@@ -20,6 +20,7 @@ import { brokenIn } from '../../definition/feeds/broken-records.ts'
 import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
 import { overwrittenEffects } from '../../verdict/order/key-order.ts'
 import { recordSequences } from '../../verdict/order/ordered-steps.ts'
+import type { FinalState } from '../../record/service-record.ts'
 import type { ServiceState } from '../service-state.ts'
 
 export function* drainServices(
@@ -44,7 +45,8 @@ export function* drainServices(
   doubtUnplannedAborts(runState)
   runState.activity.concludes(context.env.now())
   const rows = databaseRows(runState)
-  const otherKeys = undeclaredKeys(runState)
+  const unlistedSinks = unlistedOf(runState)
+  for (const effect of runState.files.effects('listed')) runState.sideEffects.push(effect)
   runState.rowHistory?.update(rows, undefined)
   const producerIds = traffic?.producerIds ?? new Set()
   const areFeedersIdempotent = clients.every(
@@ -80,7 +82,8 @@ export function* drainServices(
     (!fed.has(topic) || areFeedersIdempotent || !producerIds.has(-1))
   runState.finalState = {
     state: surroundings.withAllIds([...rows, ...traces.filter(({ sink }) => !isStored(sink))], runState),
-    undeclared: [...unread.map(topic => sinkName('topic', topic)), ...otherKeys],
+    undeclared: unread.map(topic => sinkName('topic', topic)),
+    unlisted: unlistedSinks,
     // A record may have only a UUID, which the other side effects connect with a request.
     forwarded:
       forwarded.length === 0 ? [] : surroundings.withAllIds([...traces, ...forwarded], runState).slice(traces.length),
@@ -89,6 +92,15 @@ export function* drainServices(
   surroundings.conclude(runState)
   addOverwrittenEffects(definition, runState)
   return result
+}
+
+function unlistedOf(runState: ServiceState): NonNullable<FinalState['unlisted']> {
+  const { files, rowWrites } = runState
+  const toKeys = rowWrites.committed.flatMap(one => (one.isUndeclared ? { ...one, sink: one.table } : []))
+  return {
+    state: [...unlistedKeys(runState), ...files.effects('unlisted')],
+    writes: [...toKeys, ...files.unlistedWrites],
+  }
 }
 
 /** The topics that the services write, without internal ones. The drain only needs their names and partitions. */

@@ -8,6 +8,9 @@ import type { Connection } from '../../../simulator/api/network.ts'
 import { MAX_CALL_US } from '../dependencies/delayed-calls.ts'
 import { type ReadRequest, RequestReader, statusIn } from '../dependencies/http-requests.ts'
 import { refusalResponse } from '../dependencies/refusal-response.ts'
+import { hostOf } from '../../../base/names/sink-name.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { Sinks } from '../../definition/sinks.ts'
 import { jsonIn } from '../../definition/feeds/responses.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
 import { decodeResponse } from '../requests/http-messages.ts'
@@ -22,7 +25,7 @@ import { shortened } from '../../../base/text/shortened.ts'
 import { NO_LINE, type OfLine, uncutField } from '../../../simulator/api/observations/service.ts'
 import type { HostContext } from '../service-state.ts'
 
-/** Calls that change nothing, so they show no work. */
+/** These calls change nothing, unless `sinks` lists them. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 const UNAUTHORIZED = 401
 const NOT_FOUND = 404
@@ -55,12 +58,21 @@ const processOf = ({ node, incarnation }: Context['env']): string => `${node} ${
 interface Caller {
   readonly name: string
   readonly points: ProcessPoints | undefined
+  readonly definition: ResolvedService
+}
+
+/** The entry of a host does not list its reading calls, because most of them only look something up. */
+function effectOf(request: HttpRequest, sinks: Sinks): 'write' | 'bookkeeping' | 'read' {
+  if (!READS.has(request.method.toUpperCase())) return 'write'
+  const { sink } = sideEffectOfCall(request)
+  const { entry, role } = sinks.of(sink)
+  return entry === undefined || entry === hostOf(sink) ? 'read' : role === 'bookkeeping' ? role : 'write'
 }
 
 /** @param line returns the current line of the user's code */
 export function followCalls(
   context: Context & Pick<HostContext, 'facts'>,
-  { name, points }: Caller,
+  { name, points, definition }: Caller,
   traffic: ServiceTraffic,
   line: () => OfLine,
 ) {
@@ -69,14 +81,16 @@ export function followCalls(
   const process = processOf(env)
   const expiresCredentials = facts.refusesOldCredentials === true && 'idleTime' in facts.conditions
   const secrets = credentialsOfRun(context)
-  const noteCall = noteCalls(context, name, traffic)
+  const sinks = new Sinks(definition)
+  const isWrite = (request: HttpRequest): boolean => effectOf(request, sinks) === 'write'
+  const noteCall = noteCalls(context, name, traffic, sinks)
   // A call is observed when it arrives, and by then the line that began it is no longer on the stack.
   const lines = new Map<string, { readonly line: OfLine; pending: number }>()
   const note: NoteCall = (request, status, details) => {
     const begun = lines.get(`${request.method} ${request.url.slice(originOf(request).length)}`)
     if (begun !== undefined && details?.isPending !== true) begun.pending = Math.max(0, begun.pending - 1)
     noteCall(request, status, { ...details, line: begun?.line ?? NO_LINE })
-    if (accepts(status, details)) points?.call('after', request)
+    if (accepts(status, details)) points?.call('after', request, isWrite(request))
   }
   runState.callRecorders.set(env.node, note)
   const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called'> = {
@@ -92,7 +106,7 @@ export function followCalls(
     calls(request) {
       secrets.calls(request)
       if (isTelemetry(request)) return undefined
-      points?.call('before', request)
+      points?.call('before', request, isWrite(request))
       const fate = fateOf(context, request, note)
       if (fate?.response?.status === UNAUTHORIZED && facts.refusesOldCredentials) credentials.revoke(process, request)
       return fate
@@ -125,7 +139,7 @@ export function followCalls(
   }
 }
 
-function noteCalls({ env, runState }: Context, program: string, traffic: ServiceTraffic): NoteCall {
+function noteCalls({ env, runState }: Context, program: string, traffic: ServiceTraffic, sinks: Sinks): NoteCall {
   return (request, status, details = {}) => {
     const { isInternal = false, isPending = false, isRefused = false, line = NO_LINE } = details
     const { method, url, headers, body } = request.original ?? request
@@ -134,7 +148,16 @@ function noteCalls({ env, runState }: Context, program: string, traffic: Service
     const isAccepted = accepts(status, details)
     runState.serviceCalls.push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall({ env, runState }, request, status, details)
-    if (READS.has(method.toUpperCase()) || status === null) return
+    const effect = effectOf(request, sinks)
+    if (
+      effect === 'read' &&
+      method === 'GET' &&
+      isAccepted &&
+      !isInternal &&
+      traffic.lateWork?.firstFetchAt !== undefined
+    )
+      runState.unlistedReads.push(sideEffectOfCall(request).sink)
+    if (effect !== 'write' || status === null) return
     const trace = { ...sideEffectOfCall(request), time: traffic.now(), process: processOf(env) }
     const operation = { sink: trace.sink, ids: idsIn(trace.text), time: trace.time }
     const { writes, errors } = runState.operationLog

@@ -3,6 +3,7 @@
  * observers. When the faults have healed and the services have nothing left to do, the process gets SIGTERM, as from an
  * orchestrator, and is killed after a grace period.
  */
+import { relative } from 'node:path'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
@@ -17,6 +18,7 @@ import { routeOf } from '../routes.ts'
 import { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SentWrites } from '../../databases/postgres/sent-writes.ts'
 import { POSTGRES_PORT } from '../../databases/postgres/server.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { StoreName } from '../../definition/stores.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
@@ -44,6 +46,7 @@ export interface ServiceProgram extends StartOptions {
   readonly name: string
   /** The folder of the definition. Reports name files relative to it. */
   readonly root: string
+  readonly definition: ResolvedService
   readonly hosts: HostNames
   readonly gracePeriodMs: number | undefined
   /** The hosts that send input or change topics. The service keeps running while one of them is busy. */
@@ -159,6 +162,8 @@ export function* runService(runtime: ServiceRuntime, context: HostContext, progr
         if (showsTimeout(line) && traffic.isJoining(env)) traffic.saw(program.name, 'join timed out')
         observed.wrote(line)
       },
+      wroteFile: fileFollower(context, program, traffic),
+      setsTimer: timerFollower(program, traffic),
       stopped: termination.stopped,
       crashed: (...how) => noteCrash(context, ...how),
       refused: sentence => void (activity.refusal ??= sentence),
@@ -199,6 +204,25 @@ function* stopWhenDone(
 
 const withStatements = (tap: ByteTap | undefined, { port }: Address, { lateWork }: ServiceTraffic) =>
   port === POSTGRES_PORT ? (lateWork?.followStatements(tap, new SentWrites()) ?? tap) : tap
+
+const timerFollower = ({ root }: ServiceProgram, { timers }: ServiceTraffic): Surroundings['setsTimer'] =>
+  timers && (timer => timers.add(timer, `${pathBelow(root, timer.line.path)}:${timer.line.line}`))
+
+function fileFollower(
+  { env, runState }: HostContext,
+  { root, definition }: ServiceProgram,
+  traffic: ServiceTraffic,
+): NonNullable<Surroundings['wroteFile']> {
+  const entries = Object.keys(definition.sinks)
+  return (path, onHost, bytes) => {
+    const name = onHost === undefined || relative(root, onHost).startsWith('..') ? path : pathBelow(root, onHost)
+    const write = runState.files.wrote({ disk: env.disk, path, name }, bytes, traffic.now(), entries)
+    if (write === undefined || definition.sinks[write.sink]!.role === 'bookkeeping') return
+    runState.operationLog.writes.push(write)
+    traffic.works()
+    traffic.lateWork?.left(write.sink, write.ids)
+  }
+}
 
 function sqliteFollower(
   { env, runState }: HostContext,

@@ -78,7 +78,8 @@ class SerialSender {
     yield* this.sleepUntil(Math.max(begin + input.endsAt, env.now() + input.quietUs))
     yield* sender.readOlderItems()
     yield* sender.close()
-    if (input.stopsAtOnce || (yield* this.becomesIdle())) runState.traffic?.finishes()
+    const isDone = input.stopsAtOnce || (yield* this.becomesIdle())
+    if (isDone && runState.traffic?.timers?.hasWanted !== true) runState.traffic?.finishes()
     runState.isInputSent = true
   }
 

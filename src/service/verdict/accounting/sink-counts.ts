@@ -6,7 +6,8 @@ import type { SinkCounts } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 import { hostOf, sinkName } from '../../../base/names/sink-name.ts'
-import { isOwnTopic } from '../../definition/sinks.ts'
+import { isOwnTopic, withoutCredentials } from '../../definition/sinks.ts'
+import { groupCalls } from '../baseline/endpoints.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import type { Absence } from './absences.ts'
@@ -14,11 +15,15 @@ import type { Absence } from './absences.ts'
 type SinkCount = SinkCounts['places'][number]
 
 export function countSinks(checkedRun: CheckedRun, absences: readonly Absence[]): SinkCounts {
-  const { definition, steps } = checkedRun
+  const { definition, run, steps } = checkedRun
+  const reads = groupCalls([run.unlistedReads ?? []]).map(withoutCredentials)
+  const timers = (run.laterTimers ?? []).map(({ source }) => source)
   const requiredSteps = steps.filter(({ isRequired }) => isRequired)
   const unfed = topicsWithoutInput(checkedRun)
   const counts: Mutable<SinkCounts> = {
     ...(unfed.length > 0 && { unfed }),
+    ...(reads.length > 0 && definition.defaultCheck && { reads }),
+    ...(timers.length > 0 && { timers }),
     records: requiredSteps.length,
     places: countEachSink(checkedRun, requiredSteps, absences),
   }

@@ -1,6 +1,8 @@
 /** Gives the reasons for an unknown verdict: a trial of a service has run to its end, but has proved nothing. */
 import { count } from '../../../base/text/words.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
+import { shortList } from '../../../base/text/short-list.ts'
+import { SHORTEN_TIMER } from '../../record/timer-limit.ts'
 import { storesOf } from '../../definition/stores.ts'
 import { deadLetterAdvice } from '../baseline/refused-input.ts'
 import { whyResultIsUnwritten } from './unwritten-results.ts'
@@ -55,7 +57,9 @@ const lateStartHint = (traffic: TrafficRecord): string =>
  */
 export function whyNothingChecked(checkedRun: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
   const { definition, run, steps, baseline, sinks } = checkedRun
-  const lastOutputText = `At the end, ${run.lastOutput}`
+  const timers = (run.laterTimers ?? []).map(({ source }) => source)
+  const ofTimers = timers.length === 0 ? '' : `The timer at ${shortList(timers)} has not fired; ${SHORTEN_TIMER}. `
+  const lastOutputText = `${ofTimers}At the end, ${run.lastOutput}`
   // The calls of an API are checked by their responses. Shrinking may have removed all other input.
   if (run.calls?.length && (!definition.defaultCheck || steps.every(({ checks }) => checks === 'none')))
     return undefined
@@ -120,6 +124,12 @@ export function whyInputIsRefused({ steps, comparison }: CheckedRun): UnknownVer
 export function whyIncomplete({ definition, run, steps, comparison }: CheckedRun) {
   const { state, exceptions: exemptions } = comparison
   const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
+  const timer = run.laterTimers?.find(({ isNew }) => isNew)
+  if (pending.length > 0 && timer !== undefined)
+    return coded(
+      'still-writing',
+      `${pending[0]!.id} lacks a result, which the timer at ${timer.source} may still write; ${SHORTEN_TIMER}`,
+    )
   if (pending.length > 0)
     return coded(
       'work-pending',

@@ -36,7 +36,7 @@ export interface RepeatedEffect {
 export interface CheckedStep extends LocatedStep {
   /**
    * A `lost` step lacks all its results, or those in `missed`. A `pending` step lacks them too, but a run on a real
-   * clock has ended before its offset was committed. A `late` step gets its results if the trial waits longer. An
+   * clock has ended before its offset was committed, or a simulated one before a timer that may be its retry. A `late` step gets its results if the trial waits longer. An
    * `accepted` step lacks only results that the sinks allow to be lost.
    */
   readonly outcome: 'handled' | 'dead-lettered' | 'late' | 'pending' | 'accepted' | 'lost'
@@ -63,7 +63,10 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
       checkedStep.outcome !== 'lost' || !hasResult || checkedStep.missed.length > 0,
       'a partial loss names its sinks',
     )
-    const mayStillArrive = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
+    const mayStillArrive =
+      run.realTime?.unknownReason !== undefined ||
+      run.realTime?.uncommitted.has(step.id) === true ||
+      run.laterTimers?.some(({ isNew }) => isNew) === true
     return checkedStep.outcome === 'lost' && mayStillArrive ? { ...checkedStep, outcome: 'pending' } : checkedStep
   })
 }

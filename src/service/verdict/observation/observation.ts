@@ -14,7 +14,7 @@ import type { StepOrigin } from '../../definition/feeds/seeds.ts'
 import type { BackwardCommit } from '../../record/offsets.ts'
 import type { SinkError, SinkWrite } from '../../record/writes.ts'
 import type { FinalState, LoggedError, RealTimeEnd, StepInterval } from '../../record/service-record.ts'
-import type { ReadTopic } from '../../record/traffic-record.ts'
+import type { LaterTimer, ReadTopic } from '../../record/traffic-record.ts'
 import type { RowChanges } from '../../record/row-history.ts'
 
 /** An input record, as the final read of all partitions (the drain) found it. */
@@ -84,6 +84,10 @@ export interface RunObservation extends FinalState {
   readonly unreadPartitions?: readonly string[]
   /** The origins of the outside hosts that have received a call. */
   readonly outsideOrigins?: readonly string[]
+  /** The sink of each `GET` since the first input that `sinks` does not list. */
+  readonly unlistedReads?: readonly string[]
+  /** The timers that were too long to wait for. */
+  readonly laterTimers?: readonly LaterTimer[] | undefined
   /** The lifetimes of the credentials that the service has obtained. */
   readonly tokenLifetimesMs?: readonly Millis[]
   /** The sinks of the calls whose response has come back in an `Authorization` header. Only advice depends on them. */

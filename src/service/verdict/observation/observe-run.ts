@@ -32,6 +32,8 @@ export function observeRun(definition: ResolvedService, run: ServiceRecord): Run
       isOwnTopic(topic, groups) ? [] : unreadIn(topic, offsets, run.writes),
     ),
     outsideOrigins: calls.origins,
+    unlistedReads: calls.unlistedReads,
+    laterTimers: traffic?.laterTimers,
     tokenIssuers: calls.tokenIssuers,
     tokenLifetimesMs: calls.tokenLifetimesMs,
     hasUnlistedResponse: [...calls.injectedResponses].some(

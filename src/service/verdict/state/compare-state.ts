@@ -23,7 +23,6 @@ import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour, isAllowedLossOfStep } from '../acceptance/allowed-differences.ts'
 import { type MayBeBatched, explainBatches } from './batches.ts'
-import type { StateResult } from '../comparison.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { writersOf } from './state-evidence.ts'
@@ -54,7 +53,16 @@ export async function compareState(
   const { order, selection } = references
   invariant(order.length === selection.effective.length, 'a reference run gets each effective step once')
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
-  return new StateComparison(references, sinks, definition, runs, options).run(options.seeksExplanations)
+  const comparison = new StateComparison(references, sinks, definition, runs, options)
+  return stateResult(comparison, await comparison.run(options.seeksExplanations))
+}
+
+/** Returns the sinks with any difference that no stage explains, whether or not it would prove a bug. */
+export async function differingSinks(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
+  const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
+  const comparison = new StateComparison(references, sinks, definition, runs, { seeksExplanations: true })
+  const suspects = await comparison.run(true)
+  return { differing: [...suspects.keys()], coverage: stateResult(comparison, suspects).coverage }
 }
 
 const withoutLoss = <T extends string>(allowed: readonly T[]) => allowed.filter(one => one !== 'never-handled')
@@ -102,7 +110,7 @@ class StateComparison implements ComparedState {
     this.expected = runs.first
   }
 
-  async run(seeksExplanations: boolean): Promise<StateResult> {
+  async run(seeksExplanations: boolean): Promise<Suspects> {
     if (isFailedRun(this.expected)) this.expected = this.noteIfFailed(await this.references.serial('patient'))
     const { cachedTopics } = this.references
     if (cachedTopics.length > 0 || this.differ(this.expected, this.actual))
@@ -142,7 +150,7 @@ class StateComparison implements ComparedState {
       await stage.call(this, suspects)
       suspects = this.suspects()
     }
-    return stateResult(this, suspects)
+    return suspects
   }
 
   private async useOwnOrder(): Promise<void> {

@@ -65,8 +65,7 @@ export class SinkComparer {
     this.sinks = sinks
     this.allowed = allowed
     this.runs = { trial, baseline }
-    for (const sink of trial.undeclared) this.excluded.set(sink, 'undeclared')
-    for (const sink of trial.intermediate) this.excluded.set(sink, 'intermediate')
+    for (const sink of [...trial.undeclared, ...trial.intermediate]) this.excluded.set(sink, 'intermediate')
     for (const [sink, rows] of this.stateOf(trial)) {
       if (rows.some(({ source }) => source.isInternal)) this.excluded.set(sink, 'intermediate')
       if (rows.some(({ source }) => source.host !== rows[0]!.source.host)) this.excluded.set(sink, 'per-instance')

@@ -11,7 +11,7 @@ import { ANOMALY_OF } from '../acceptance/allowed-differences.ts'
 import type { StateResult } from '../comparison.ts'
 import { shortList } from '../../../base/text/short-list.ts'
 
-const NOUNS = { table: 'row', collection: 'document', key: 'entry', topic: 'record', call: 'call' }
+const NOUNS = { table: 'row', collection: 'document', key: 'entry', file: 'entry', topic: 'record', call: 'call' }
 const MAX_SHOWN_LENGTH = 200
 
 /** A long value is left out whole, because a secret that is cut in two would not be masked. */

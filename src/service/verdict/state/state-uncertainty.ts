@@ -15,7 +15,7 @@ import { entityStepsIn } from '../observation/entity-effects.ts'
 import { likeliestSteps } from '../observation/unnamed-dead-letters.ts'
 import { idsIn } from '../../side-effects.ts'
 
-type Uncertainty = Exclude<StateUnknown, 'reference-failed' | 'unaccounted-record' | 'rows-vary'>
+type Uncertainty = Exclude<StateUnknown, 'reference-failed' | 'unaccounted-record' | 'rows-vary' | 'sink-role-needed'>
 
 /** The runs in which one sink is compared. */
 export interface ComparedRuns {

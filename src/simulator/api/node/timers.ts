@@ -3,7 +3,7 @@
  * process. pace.ts slows down loops of very short timers.
  */
 import { promisify } from 'node:util'
-import { msToUs, US_PER_MS } from '../../../base/time.ts'
+import { type Micros, msToUs, US_PER_MS } from '../../../base/time.ts'
 import type { Env, Timer } from '../env.ts'
 import { type TimerChain, immediateDelay, isIdle, NO_CHAIN, shortDelay, TimerOrder } from './pace.ts'
 import { validateFunction } from './validate.ts'
@@ -29,7 +29,7 @@ export interface TimerOwner {
   readonly handles: { hold(): () => void }
   /** The timers that `noteTimer` has kept. A timer removes itself when it ends. */
   readonly userTimers?: { delete(timer: object): unknown }
-  noteTimer?(timer: object): void
+  noteTimer?(timer: Timeout): void
   /** Binds a function to the current asynchronous context. */
   inContext(code: () => void): () => void
   /** Runs a callback as code of the process. */
@@ -65,10 +65,22 @@ export class Timeout {
     this.start()
   }
 
+  get delayUs(): Micros {
+    return msToUs(this.validMs)
+  }
+
+  /** Is another value after each start, and undefined while the timer is not pending. */
+  get turn(): unknown {
+    return this.timer
+  }
+
+  private get validMs(): number {
+    return this.ms >= 1 && this.ms <= LONGEST_MS ? Math.trunc(this.ms) : 1
+  }
+
   private start(): void {
-    const { owner, order } = this
+    const { owner, order, validMs: ms } = this
     this.cancel()
-    const ms = this.ms >= 1 && this.ms <= LONGEST_MS ? Math.trunc(this.ms) : 1
     const isShort = ms === 1 && !this.repeats
     const chain = isShort ? { timers: owner.chain.timers + 1, immediates: 0 } : NO_CHAIN
     const delay = isShort ? shortDelay(this.ms, chain) : msToUs(ms)

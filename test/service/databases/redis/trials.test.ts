@@ -46,7 +46,7 @@ describe('a service with Redis', LONG, () => {
     const swallows = claimer('swallows')
     const hosts = new Set<string>()
     const starts: Observer = { observe: (_event, node) => void hosts.add(String(node)) }
-    const refused = runTrial(swallows.plan, swallows.workload, { observers: [starts] })
+    const refused = runControl(swallows.plan, swallows.workload, { observers: [starts] })
     await expect(refused).rejects.toMatchObject({ code: 'config' })
     expect([hosts.has('client-1'), hosts.has(DRAIN_HOST)]).toEqual([true, false])
     const { workload, plan } = claimer('claims')

@@ -52,13 +52,14 @@ export function lazy<T>(make: () => T): () => T {
 
 export function partsOf(incarnation: Incarnation, options: PartsOptions): Parts {
   const timers = timersOf(incarnation)
+  const ownTimers = incarnation.programTimers.forNode(timers.globals)
   const clocks = clocksOf(incarnation.env)
   const randomSource = randomSourceOf(incarnation)
   const output = outputOf(incarnation, clocks)
-  const net = lazy(() => netOf(incarnation, timers.globals))
-  const tls = lazy(() => tlsOf(incarnation, timers.globals))
+  const net = lazy(() => netOf(incarnation, ownTimers))
+  const tls = lazy(() => tlsOf(incarnation, ownTimers))
   const http = lazy(() =>
-    httpOf(incarnation, timers.globals, {
+    httpOf(incarnation, ownTimers, {
       plain: given => net().connect(given),
       secure: given => tls().connect(given),
     }),
@@ -85,10 +86,10 @@ export function partsOf(incarnation: Incarnation, options: PartsOptions): Parts 
       ...eventsOf(clocks.performance.now),
       ...messagesOf(incarnation, clone),
       ...compressionStreamsOf(zlib),
-      AbortSignal: abortSignalOf(timers.globals),
+      AbortSignal: abortSignalOf(ownTimers),
       Math: mathOf(randomSource),
       structuredClone: clone,
     },
-    fetch: lazy(() => fetchOf(incarnation, timers.globals, http())),
+    fetch: lazy(() => fetchOf(incarnation, ownTimers, http())),
   }
 }

@@ -82,6 +82,7 @@ export class OpenFiles {
       file!.truncate(0)
       overlay.touch(path)
     }
+    if (isWritten && kind === undefined) overlay.wrote(path, new Uint8Array())
     const content = file === undefined && kind === 'file' ? overlay.read(path) : undefined
     this.open_.set(this.next, { path, flags, file, content, position: 0 })
     return this.next++
@@ -134,6 +135,7 @@ export class OpenFiles {
     if ((open.flags & (O_SYNC | O_DSYNC)) !== 0) file.persist()
     if (position === null || isAppended) open.position = at + bytes.length
     this.overlay.touch(open.path)
+    this.overlay.wrote(open.path, bytes)
     this.used?.(isAppended ? 'appends to' : 'writes', open.path, bytes)
     return bytes.length
   }

@@ -176,6 +176,7 @@ function ofNames(overlay: Overlay, files: OpenFiles, randomSource: RandomSource)
       if (replaced === 'directory' && overlay.names(target).length > 0)
         throw fileError('ENOTEMPTY', 'rename', source, target)
       overlay.rename(source, target)
+      overlay.moved(target)
       files.used?.('renames', source, target)
     },
     unlink(given: PathLike): void {
@@ -260,6 +261,7 @@ function ofFolders(overlay: Overlay) {
     const file = overlay.own(to)
     file.truncate(0)
     file.append(Buffer.from(overlay.read(from)))
+    overlay.wrote(to, file.stored())
   }
   const cp = (from: PathLike, to: PathLike): void => copy(overlay.pathOf(from), overlay.pathOf(to))
   return { mkdir, readdir, cp }

@@ -162,6 +162,18 @@ export class Overlay {
     if (this.onHost(path) !== undefined) this.syncNow(path)
   }
 
+  /** Tells the run that a file has got these bytes. */
+  wrote(path: string, bytes: Uint8Array): void {
+    this.incarnation.surroundings.wroteFile?.(path, this.mounts.onHost(path), bytes)
+  }
+
+  /** Tells the run of each file that a renaming has put at this path or below it. */
+  moved(path: string): void {
+    const file = this.find(path)
+    if (file !== undefined) this.wrote(path, file.stored())
+    else for (const name of this.disk.list(onDisk(path))) this.moved(join(path, name))
+  }
+
   touch(path: string, changed = this.now): void {
     this.notes.times.set(path, { created: this.notes.times.get(path)?.created ?? this.now, changed })
   }

@@ -1,0 +1,74 @@
+/**
+ * Follows the files that the programs of a simulated run write, and reads them at its end. A file whose path has the id
+ * of an input is one side effect. In any other file each line is one, and the files of all machines count as one sink.
+ */
+import { parseSink, sinkName } from '../../base/names/sink-name.ts'
+import type { Micros } from '../../base/time.ts'
+import type { Disk, FileSystem } from '../../simulator/api/disk.ts'
+import { matchesKey, patternOfKey } from '../databases/redis/key-effects.ts'
+import { fromUtf8 } from '../databases/redis/resp.ts'
+import { isText } from '../definition/feeds/encoded-ids.ts'
+import type { SinkWrite } from '../record/writes.ts'
+import { idsIn, type SideEffect, sideEffectOfRow } from '../side-effects.ts'
+
+export interface WrittenFile {
+  readonly disk: Disk
+  /** The absolute path that the process sees. */
+  readonly path: string
+  /** The path below the folder of the definition, or else the absolute one. */
+  readonly name: string
+}
+
+interface KnownFile extends WrittenFile {
+  readonly sink: string
+  readonly isListed: boolean
+}
+
+export class ServiceFiles {
+  /** The writes to files that `sinks` does not list. */
+  readonly unlistedWrites: SinkWrite[] = []
+  private readonly files = new Map<string, KnownFile>()
+
+  /**
+   * @param entries the names in `sinks`
+   * @returns the write, if `sinks` lists its file
+   */
+  wrote(file: WrittenFile, bytes: Uint8Array, time: Micros, entries: readonly string[]): SinkWrite | undefined {
+    const key = `${file.disk.id} ${file.path}`
+    if (!this.files.has(key)) this.files.set(key, { ...file, ...sinkOf(file.name, entries) })
+    const { sink, isListed } = this.files.get(key)!
+    const write = { sink, ids: idsIn(`${file.name} ${Buffer.from(bytes).toString('latin1')}`), hasChanged: true, time }
+    // An empty file is only a side effect if its path has an id.
+    if (bytes.length === 0 && write.ids.size === 0) return undefined
+    if (isListed) return write
+    this.unlistedWrites.push(write)
+    return undefined
+  }
+
+  effects(which: 'listed' | 'unlisted'): readonly SideEffect[] {
+    const files = [...this.files.values()].filter(({ isListed }) => isListed === (which === 'listed'))
+    const all = files.flatMap(effectsOf)
+    // After a redelivery another machine may have the same file of an input, which a shared volume would have once.
+    return [...new Map(all.map(one => [one.fields!['content'] === undefined ? one : one.text, one])).values()]
+  }
+}
+
+function sinkOf(name: string, entries: readonly string[]): Pick<KnownFile, 'sink' | 'isListed'> {
+  const patterns = entries.map(parseSink).flatMap(entry => (entry.kind === 'file' ? entry.name : []))
+  const [listed] = patterns.filter(pattern => matchesKey(pattern, name)).sort((a, b) => b.length - a.length)
+  return { sink: sinkName('file', listed ?? patternOfKey(fromUtf8(name))), isListed: listed !== undefined }
+}
+
+function effectsOf({ disk, path, name, sink }: KnownFile): readonly SideEffect[] {
+  const onDisk = path.slice(1)
+  if ((disk as FileSystem).kindOf(onDisk) !== 'file') return []
+  const bytes = disk.open(onDisk).stored()
+  const effect = (columns: Readonly<Record<string, unknown>>, part: string): SideEffect => {
+    const { row, ...rest } = sideEffectOfRow(sink, { ...columns, path: name })
+    return { ...rest, fields: row!, name: `${part}file ${name}` }
+  }
+  if (!isText(bytes)) return [effect({ content: bytes }, '')]
+  const text = Buffer.from(bytes).toString()
+  if (idsIn(name).size > 0) return [effect({ content: text }, '')]
+  return text.split(/\r?\n/).flatMap((line, at) => (line === '' ? [] : effect({ line }, `line ${at + 1} of `)))
+}

@@ -1,0 +1,88 @@
+/**
+ * Compares the Redis keys and files that the definition does not list. Each may be a result, or a cache, lock or log,
+ * so it neither shows that a step was handled nor fails the trial. If one differs, its role decides the verdict.
+ *
+ * For example, a redelivery adds the points of order 7 to `points:7` again, and sets `cache:7` to the same value.
+ * The trial is unknown until `key points:*` has a role, and the cache needs none.
+ */
+import { count, listed } from '../../../base/text/words.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import type { Sinks } from '../../definition/sinks.ts'
+import type { ReferenceRuns } from '../baseline/reference-runs.ts'
+import type { StateResult } from '../comparison.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { TrialReferences } from '../trial-references.ts'
+import { differingSinks } from './compare-state.ts'
+
+const MAX_NAMED = 8
+
+/** Adds them to the result of a state comparison that has found nothing. */
+export async function withUnlistedSinks(
+  state: StateResult,
+  references: TrialReferences,
+  sinks: Sinks,
+  definition: ResolvedService,
+): Promise<StateResult> {
+  const { trial, runs, selection } = references
+  if (state.isPartial || state.differences.length > 0 || state.unknown !== undefined) return state
+  const baseline = await runs.baseline()
+  if ([trial, baseline].every(({ unlisted }) => !unlisted?.state.length && !unlisted?.writes.length)) return state
+  const own = new TrialReferences(unlistedIn(trial), unlistedRuns(references), selection, unlistedIn(baseline))
+  const { differing, coverage } = await differingSinks(own, sinks, definition)
+  const uncompared = coverage.flatMap(({ sink, role, reason, method }) =>
+    role === 'result' && method === undefined && reason !== 'idle' ? sink : [],
+  )
+  // What the service also writes without input, such as a heartbeat, may vary.
+  const idle = uncompared.length === 0 ? [] : ((await references.idle(baseline)).unlisted?.writes ?? [])
+  const isIdle = (sink: string): boolean => uncompared.includes(sink) && idle.some(write => write.sink === sink)
+  const undecided = [...new Set([...differing, ...uncompared.filter(sink => !isIdle(sink))])]
+  return {
+    ...state,
+    coverage: [
+      ...state.coverage,
+      ...coverage.map(one => (isIdle(one.sink) ? { ...one, reason: 'idle' as const } : one)),
+    ],
+    unknown: undecided.length === 0 ? undefined : { code: 'sink-role-needed', text: choiceText(undecided, sinks) },
+  }
+}
+
+function choiceText(undecided: readonly string[], sinks: Sinks): string {
+  const named = undecided.slice(0, MAX_NAMED)
+  const more = undecided.length > MAX_NAMED ? [count(undecided.length - MAX_NAMED, 'more sink')] : []
+  const choices = named.map(sink => `${sinks.line(sink, {})} or ${sinks.line(sink, { role: 'bookkeeping' })}`)
+  return (
+    `${listed([...named, ...more])} ${undecided.length === 1 ? 'differs' : 'differ'} from a run without faults, and ` +
+    `may be a result or only a cache, lock or log. Say which in \`sinks\`: ${choices.join('; ')}`
+  )
+}
+
+/** The comparison tells runs apart by their identity. */
+const views = new WeakMap<RunObservation, RunObservation>()
+
+/** Returns the run as if these keys and files were its whole state. */
+function unlistedIn(run: RunObservation): RunObservation {
+  const { state = [], writes = [] } = run.unlisted ?? {}
+  if (!views.has(run))
+    views.set(run, {
+      ...run,
+      state,
+      undeclared: [],
+      writes: [...run.writes, ...writes].sort((a, b) => a.time - b.time),
+    })
+  return views.get(run)!
+}
+
+/** Reuses the runs that the comparison of the results has made. */
+function unlistedRuns(references: TrialReferences): ReferenceRuns {
+  const { runs } = references
+  return {
+    plannedIds: runs.plannedIds,
+    baseline: () => runs.baseline().then(unlistedIn),
+    repeatedBaseline: () => runs.repeatedBaseline().then(unlistedIn),
+    serial: (steps, pace, move) =>
+      (move ? runs.serial(steps, pace, move) : references.serial(pace, steps)).then(unlistedIn),
+    control: (whole, ...rest) => runs.control(whole, ...rest).then(unlistedIn),
+    ...(runs.idle && { idle: us => runs.idle!(us).then(unlistedIn) }),
+    ...(runs.longer && { longer: async () => unlistedIn((await references.longer())!) }),
+  }
+}
