@@ -70,7 +70,8 @@ export const EXCEPTIONS = {
     beyond: '`never-handled`; `wrong-state`, or unknown if no value can be compared',
   },
   intermediate: {
-    evidence: 'One of your programs reads the topic, keeps its state there, or gets the call, and `sinks` does not list the topic.',
+    evidence:
+      'One of your programs reads the topic, keeps its state there, or gets the call, and `sinks` does not list the topic.',
     limit: 'It has each step that it has without faults, and its reader has its results once.',
     beyond: '`never-handled`; `handled-twice`; behind a filter, unknown',
   },

@@ -182,7 +182,8 @@ export class SimulatedReferences {
       this.loadedFeeds = [...this.loadedFeeds, ...loaded]
       return this.baseline(runs)
     }
-    if (!isInspected()) this.timers = { sites: record.traffic?.timerSites ?? new Set(), haveWork: hasTimedWork(run, this.definition) }
+    if (!isInspected())
+      this.timers = { sites: record.traffic?.timerSites ?? new Set(), haveWork: hasTimedWork(run, this.definition) }
     this.survey = survey
     this.hasIsolatedWrites = record.hasIsolatedWrites
     this.coverage = coverage
