@@ -11,8 +11,10 @@ type HintName = (typeof HINTS)[number]
 const SHIPPED: readonly ShippedModel[] = Object.values(MODELS)
 const SPECIFICATION = ['init', 'step', 'branches', 'hash', 'equal', 'changes'] as const
 const HINTS = ['leaves', 'element'] as const
+/** With these, the table leaves out what the original's `step` does not look at. Another `step` may need it. */
+const DROPPING_VALUES = ['withoutArgument', 'results', 'encoding'] as const
 /** Users cannot write these, so they are always inherited, if only from another copy of this package. */
-const INTERNAL = ['monitor', 'stateAfter', 'neededWrites', 'runInPlace'] as const
+const INTERNAL = ['monitor', 'stateAfter', 'neededWrites', 'runInPlace', ...DROPPING_VALUES] as const
 
 export const isShippedHint = (model: Model, name: HintName): boolean =>
   model[name] !== undefined && SHIPPED.some(one => one[name] === model[name])

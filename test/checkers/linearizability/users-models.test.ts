@@ -77,6 +77,38 @@ describe('a hint', () => {
   })
 })
 
+describe('a changed copy of a built-in model', () => {
+  it('gets the arguments that the original ignores', () => {
+    const ownedLock: Model = {
+      ...MODELS['mutex']!,
+      init: 'free',
+      step: (owner, { f, value }) => (f === 'acquire' ? [owner === 'free', value] : [owner === value, 'free']),
+    }
+    expect(verdictOf(ownedLock, ...alone(0, 'acquire', 'a'), ...alone(0, 'release', 'a'))).toBe('valid')
+    expect(verdictOf(ownedLock, ...alone(0, 'acquire', 'a'), ...alone(1, 'release', 'b'))).toBe('invalid')
+  })
+
+  it('gets the results that the original ignores', () => {
+    const swapping: Model = {
+      ...MODELS['register']!,
+      step: (state, { f, value }, output) => [output === undefined || output === state, f === 'write' ? value : state],
+    }
+    const first = alone(0, 'write', 1, null)
+    expect(verdictOf(swapping, ...first, ...alone(0, 'write', 2, 1))).toBe('valid')
+    expect(verdictOf(swapping, ...first, ...alone(0, 'write', 2, null))).toBe('invalid')
+  })
+
+  it('gets a result as the history has it', () => {
+    const set = MODELS['set']!
+    const neverNull: Model = {
+      ...set,
+      step: (state, call, output) =>
+        call.f === 'read' && output === null ? [false, state] : set.step(state, call, output),
+    }
+    expect(verdictOf(neverNull, ...alone(0, 'read', null, null))).toBe('invalid')
+  })
+})
+
 describe('a model', () => {
   /** A stack with its elements in another kind of value. */
   const stackIn = <State>(wrap: (list: readonly any[]) => State, unwrap: (state: State) => any[]): Model<State> => ({
