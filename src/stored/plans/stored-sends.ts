@@ -6,7 +6,7 @@ import { toFeed } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 
 /** Keeps the order of the fields, on which tokens and hashes depend. */
-export function storedOperation(operation: PlanOperation): PlanOperation {
+export function storeServiceOperation(operation: PlanOperation): PlanOperation {
   if (!('feedIndex' in operation)) return operation
   const { feedIndex, ...send } = operation
   return { ...send, size: feedIndex ?? send.size }
@@ -14,7 +14,7 @@ export function storedOperation(operation: PlanOperation): PlanOperation {
 
 export const withStoredSends = <T extends { readonly operations: readonly PlanOperation[] }>(plan: T): T => ({
   ...plan,
-  operations: plan.operations.map(storedOperation),
+  operations: plan.operations.map(storeServiceOperation),
 })
 
 /** A stored plan does not say whether its workload is a service, so only a caller who knows that can read its sends. */

@@ -16,7 +16,7 @@ import { hasConditions } from '../../config/conditions.ts'
 import { injectedResponseSchema } from '../../base/failure-response.ts'
 import type { AimedFault } from '../../plan/sweep/experiment.ts'
 import { migratedBatch } from '../migrations/token-r2.ts'
-import { readServiceOperation, storedOperation } from '../plans/stored-sends.ts'
+import { readServiceOperation, storeServiceOperation } from '../plans/stored-sends.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 
 /** The content of a token. */
@@ -80,7 +80,7 @@ export function experimentToken(pinned: PinnedFailure, hasReferences = false): s
       response ? [fault, point, String(sample ?? ''), response] : [fault, point, ...(sample ? [String(sample)] : [])],
     ),
   )
-  const batches = input?.map(batch => withOperations(batch, storedOperation)) ?? null
+  const batches = input?.map(batch => withOperations(batch, storeServiceOperation)) ?? null
   const fields: unknown[] = [workload, anomaly, instances, stored, batches, metadata ?? 'kraft', conditions]
   if (variant !== undefined) fields.push(variant)
   return (
