@@ -12,7 +12,7 @@ import { fetchControlCalls } from '../story/service/client-calls.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
 import { commitAfter, type ServiceCommit } from '../story/service/service-commits.ts'
 import { isSameWrite, type RecordActivity } from '../story/service/service-run.ts'
-import type { ServiceWrite } from '../story/service/service-writes.ts'
+import { isRuledOut, type ServiceWrite } from '../story/service/service-writes.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/service/attempts.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/service/attempt-log.ts'
@@ -171,7 +171,11 @@ function retriedWrite(context: DetectorContext): FoundCause[] {
   const { id = activity?.id, place: reportedSink } = serviceEvidence(finding)
   const isInQuestion = activity?.isReportedSink ?? ((sink: string) => isSameSink(sink, reportedSink ?? ''))
   const writes = attemptLog(context).attempts.filter(
-    one => mayHaveWritten(one) && one.ids.includes(String(id)) && isInQuestion(one.sink),
+    one =>
+      mayHaveWritten(one) &&
+      one.ids.includes(String(id)) &&
+      isInQuestion(one.sink) &&
+      !isRuledOut(one, String(id), context),
   )
   const deliveryOf = ({ deliveries }: ServiceAttempt) => deliveries.find(({ input }) => input.id === String(id))
   const second = writes.find((one, at) => writes.slice(0, at).some(({ signature }) => signature === one.signature))

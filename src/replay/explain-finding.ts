@@ -18,9 +18,8 @@ import type { TracedReference } from '../trial/running-trial.ts'
 import { sentInputs } from './counterexample.ts'
 import { filesIn } from './user-code.ts'
 import { asUserWorkload } from '../../workloads/kinds.ts'
-import type { ServiceRun } from '../../reports/story/service/service-run.ts'
 
-interface SeenRun extends ObservedRun, Pick<ServiceRun, 'writes'> {
+interface SeenRun extends ObservedRun {
   readonly plan: Plan
   readonly history: History
   readonly control: AskControl | undefined

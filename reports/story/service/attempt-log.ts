@@ -5,7 +5,7 @@
  */
 import { groupBy } from '../../../src/base/group-by.ts'
 import { originOf, type WriteEvidence, type WriteOrigin } from '../../../src/history/write-origin.ts'
-import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
+import { type Attempt, attemptsIn, hasSucceeded, isStoredAt, withTransactionEnd } from './attempts.ts'
 import { deliveriesIn, type InputDelivery, type ServiceInput } from './deliveries.ts'
 import { reachedDeliveries } from './serial-deliveries.ts'
 import { timersOf } from './timers.ts'
@@ -16,7 +16,7 @@ import { sinkName } from '../../../src/base/names/sink-name.ts'
 import type { Timeline } from '../../trace/timeline/timeline.ts'
 import { copiesOf } from '../cluster/stored-copies.ts'
 
-export type ObservedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs'>
+export type ObservedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs' | 'writes'>
 
 interface Transaction {
   /** The transactions of a run are numbered from 1. */
@@ -144,7 +144,7 @@ function transactionsOf(queries: readonly Query[]): ReadonlyMap<Query, Transacti
 }
 
 /** Returns a function that works out whether an attempt took effect, given the statements of its transaction. */
-function effectFinder(queries: readonly Query[], { timeline, trace }: ObservedRun) {
+function effectFinder(queries: readonly Query[], { timeline, trace, writes = [] }: ObservedRun) {
   const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
   const transactions = (['transaction', 'failed'] as const)
     .flatMap(kind => observedEvents('client-transaction', kind, timeline, trace))
@@ -171,7 +171,15 @@ function effectFinder(queries: readonly Query[], { timeline, trace }: ObservedRu
     const phases = kind === 'send' ? transactions.filter(change => isSameProcess(change, attempt)) : []
     if (phases.findLast(change => change.index < index)?.data.phase === 'begin') {
       const phase = phases.find(change => change.index > index)?.data.phase
-      if (phase !== 'commit') return { effect: 'none', outcome: 'does not see its transaction committed', settledIndex }
+      if (phase !== 'commit') {
+        // The commit may have arrived, although its response has not.
+        const isRecorded = writes.some(write => write.kind === 'send' && isStoredAt(attempt, write))
+        return {
+          effect: isRecorded ? 'unknown' : 'none',
+          outcome: 'does not see its transaction committed',
+          settledIndex,
+        }
+      }
     }
     if (hasSucceeded(attempt)) return { effect: 'done', outcome: undefined, settledIndex }
     if (kind === 'send' && isNeverStored(attempt, timeline))

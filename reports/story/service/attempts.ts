@@ -7,6 +7,7 @@ import type { Timeline } from '../../trace/timeline/timeline.ts'
 import { shownWithin } from '../../trace/words/phrases.ts'
 import { isWriteStatement, sinkOf, queriesIn, type Query, restOfTransaction, templateOf } from './service-queries.ts'
 import { observedEvents, type EventOfProcess, idsIn, isSameProcess } from '../observed-events.ts'
+import type { PartitionOffset } from '../find-subject.ts'
 import { RECORD_IDS } from '../../../src/base/names/record-ids.ts'
 
 /** One Kafka send, database statement or HTTP call of a service. A retry is another attempt. */
@@ -48,6 +49,10 @@ const MAX_TEXT_LENGTH = 120
 export const attemptText = ({ kind, detail }: Attempt): string => `${kind} ${detail}`
 
 export const hasSucceeded = ({ end, error }: Attempt): boolean => end !== undefined && error === undefined
+
+/** Returns whether a broker has acknowledged the send with this offset. */
+export const isStoredAt = ({ batch }: Attempt, { partition, offset }: PartitionOffset): boolean =>
+  batch?.partition === partition && batch.stored !== undefined && batch.stored[0] <= offset && offset <= batch.stored[1]
 
 /** Returns all attempts in chronological order. */
 export const attemptsIn = (timeline: Timeline, trace: ColumnarTrace): Attempt[] =>

@@ -9,6 +9,7 @@ import type { PartitionOffset } from '../find-subject.ts'
 import { type StoredCopy, copiesOf } from '../cluster/stored-copies.ts'
 import { processOf } from '../observed-events.ts'
 import { attemptLog, type ServiceAttempt } from './attempt-log.ts'
+import { isStoredAt } from './attempts.ts'
 import { textsOf, touchesSink } from './row-match.ts'
 import type { ServiceRun } from './service-run.ts'
 
@@ -36,10 +37,11 @@ export interface ServiceWrite {
 /** Returns the writes in chronological order. Retries that store the record only once count as one write. */
 export function writesFor(id: string, input: PartitionOffset, run: ServiceRun): ServiceWrite[] {
   const { timeline, writes = [] } = run
-  const attempts = attemptLog(run).attempts.filter(({ isWrite }) => isWrite)
+  const attempts = writeAttempts(run)
   const named = attempts.filter(attempt => showsId(attempt, id))
+  const possible = named.filter(attempt => !isRuledOut(attempt, id, run))
   const recorded = new Set(
-    writes.flatMap(write => (write.ids.has(Number(id)) && makerOf(write, attempts, named, timeline)) || []),
+    writes.flatMap(write => (write.ids.has(Number(id)) && makerOf(write, attempts, possible, timeline)) || []),
   )
   const copies = named.some(({ kind }) => kind === 'send') ? copiesOf(id, input, timeline) : []
   const isOnlyRecorded = (send: ServiceAttempt) => recorded.has(send) && !copies.some(copy => isStoredAt(send, copy))
@@ -47,8 +49,30 @@ export function writesFor(id: string, input: PartitionOffset, run: ServiceRun): 
   const others = [...new Set([...named, ...recorded])].filter(attempt => !sends.includes(attempt))
   return [
     ...writesOfSends(sends, copies),
-    ...others.map(attempt => writeOf(attempt, recorded.has(attempt) || attempt.effect === 'done')),
+    ...others.map(attempt =>
+      writeOf(attempt, recorded.has(attempt) || attempt.effect === 'done' || isAccepted(attempt)),
+    ),
   ].sort((a, b) => a.index - b.index)
+}
+
+const writeAttempts = (run: ServiceRun): ServiceAttempt[] => attemptLog(run).attempts.filter(({ isWrite }) => isWrite)
+
+/** The record has exactly these calls. Its times do not always show which, because a fault may make its clock drift. */
+const isAccepted = ({ kind, result, isRefused }: ServiceAttempt): boolean =>
+  kind === 'call' && result !== undefined && !isRefused
+
+/** Returns whether the record shows that a write for this id had no effect, although its process never learned that. */
+export function isRuledOut(attempt: ServiceAttempt, id: string, run: ServiceRun): boolean {
+  if (attempt.effect !== 'unknown' || attempt.kind === 'send') return false
+  if (attempt.kind === 'call') return !isAccepted(attempt)
+  const commits = (run.writes ?? []).filter(
+    write => write.kind === 'statement' && write.ids.has(Number(id)) && touchesSink(attempt, write.sink),
+  )
+  const confirmed = writeAttempts(run).filter(
+    one => one.effect === 'done' && one.sink === attempt.sink && one.ids.includes(id),
+  )
+  // Without any commit, the record may not cover this database.
+  return commits.length > 0 && commits.length <= confirmed.length
 }
 
 /** A user's check may name an input by any value, and a statement may only return the id of the row that it writes. */
@@ -66,7 +90,7 @@ const writeOf = ({ index, event, signature, sink, query }: ServiceAttempt, isDon
   isUnchanged: query?.end?.data.isUnchanged === true,
 })
 
-/** Finds the attempt that has made a write of the record. `named` has the attempts that show the id in question. */
+/** Finds the attempt that has made a write of the record. `named` has those that show its id, and may have made it. */
 function makerOf(
   write: RecordedWrite,
   attempts: readonly ServiceAttempt[],
@@ -74,20 +98,20 @@ function makerOf(
   { events }: Timeline,
 ): ServiceAttempt | undefined {
   if (write.kind === 'send') return attempts.findLast(send => isStoredAt(send, write))
-  const possible = ({ kind, effect }: ServiceAttempt): boolean => kind === write.kind && effect !== 'none'
+  const fits = ({ kind, effect }: ServiceAttempt): boolean => kind === write.kind && effect !== 'none'
   if (write.kind === 'call') {
     const calls = attempts.filter(
-      call => possible(call) && processOf(call) === write.process && call.event.time === write.time,
+      call => fits(call) && processOf(call) === write.process && call.event.time === write.time,
     )
     return calls.length === 1 ? calls[0] : calls.find(call => named.includes(call))
   }
-  const begun = named.filter(one => possible(one) && one.event.time <= write.time && touchesSink(one, write.sink))
+  const begun = named.filter(one => fits(one) && one.event.time <= write.time && touchesSink(one, write.sink))
   // A statement without a response has made the write only if no confirmed one was in progress.
-  return begun.find(one => one.effect === 'done' && write.time <= events[one.settledIndex]!.time) ?? begun.at(-1)
+  return (
+    begun.find(one => one.effect === 'done' && write.time <= events[one.settledIndex]!.time) ??
+    begun.findLast(({ effect }) => effect === 'unknown')
+  )
 }
-
-const isStoredAt = ({ batch }: ServiceAttempt, { partition, offset }: PartitionOffset): boolean =>
-  batch?.partition === partition && batch.stored !== undefined && batch.stored[0] <= offset && offset <= batch.stored[1]
 
 /** Returns whether a broker acknowledged the send with the offset of this copy. */
 const hasConfirmed = (send: ServiceAttempt, copy: StoredCopy): boolean =>
