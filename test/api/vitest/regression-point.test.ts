@@ -102,7 +102,7 @@ describe('a pin', () => {
 
   it('finds its feed by name, and gets the topic of a new feed', async () => {
     const { plan: bound } = await findReproduction(token, [mailerWith('', ['reviews', 'orders'])])
-    expect(new Set(bound.operations.flatMap(one => (one.f === 'send' ? one.size : [])))).toEqual(new Set([1]))
+    expect(new Set(bound.operations.flatMap(one => (one.f === 'send' ? one.feedIndex : [])))).toEqual(new Set([1]))
     expect(bound.topics.map(({ name }) => name)).toEqual(['orders', 'reviews'])
   })
 
