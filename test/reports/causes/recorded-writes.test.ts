@@ -45,7 +45,7 @@ describe('a call that a fault has hit', () => {
   const call = (status: number | null, host = A): Step =>
     observe({ kind: 'service-called', method: 'POST', url, body: `${ID}`, status, source: null }, host)
   const hit = (error: 'no-response' | 'reset-after'): Step =>
-    observe({ kind: 'dependency-failed', client: A, operation: 'call', subject: sink, ids: [ID], error, source: null })
+    observe({ kind: 'dependency-failed', client: A, operation: 'call', subject: sink, ids: [ID], error })
   const accepted = (host: string, time: number): RecordedWrite => ({ kind: 'call', ids, process: `${host} 0`, time })
   const again = [...crash, read(0, B), call(200, B)]
 
