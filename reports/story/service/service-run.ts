@@ -101,7 +101,10 @@ function reportedSinks(
     reported.some(name => isSameSink(String(name), sink))
   if (Array.isArray(missed)) return { isReportedSink: isAmong(missed), missedSinksText: ` to ${missed.join(' or ')}` }
   const isDuplicateSink = isAmong([duplicateSink])
-  if (writes.some(({ sink }) => isDuplicateSink(sink))) return { isReportedSink: isDuplicateSink, missedSinksText: '' }
+  // `writes` has neither files nor reading calls, and no other write may be blamed in their place.
+  const isUnfollowed = /^(?:file|GET|HEAD|OPTIONS) /.test(duplicateSink ?? '')
+  if (isUnfollowed || writes.some(({ sink }) => isDuplicateSink(sink)))
+    return { isReportedSink: isDuplicateSink, missedSinksText: '' }
   // The finding names no sink, or a trigger or a function writes a table that no statement names. Any sink may then be
   // meant, except a Redis key that was set: if that were a side effect, the record would not count as lost.
   const isLockOrMarker = (sink: string): boolean =>
