@@ -34,9 +34,9 @@ it('does not call a campaign complete that gave up before its last trial', async
 })
 
 it.each([
-  ['complete', ExitCode.Valid],
-  ['time', ExitCode.NothingRun],
-] as const)('names an own workload without a trial at the end %s', async (ended, code) => {
+  ['complete', ExitCode.Valid, []],
+  ['time', ExitCode.NothingRun, [expect.stringContaining('required runs of orders')]],
+] as const)('names an own workload without a trial at the end %s', async (ended, code, others) => {
   const output = new TestOutput()
   const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, report: false }, output)
   const workloads = ['orders', 'refunds'].map(name => ({ ...request.workloads[0]!, name }))
@@ -44,7 +44,7 @@ it.each([
   record.add({ ...lostTrial({ index: 0, seed: 's', workload: 'orders' }, ''), verdict: 'valid' })
   const subject = { name: 'orders, refunds', hasRun: true, ended, verdict: 'valid', reason: undefined } as const
   const outcome = await record.finish(false, [subject])
-  expect([...warningLines(outcome), ...outcome.problems]).toEqual([expect.stringContaining('refunds')])
+  expect([...warningLines(outcome), ...outcome.problems]).toEqual([expect.stringContaining('refunds'), ...others])
   expect(record.exitCode()).toBe(code)
 })
 
