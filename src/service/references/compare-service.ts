@@ -1,4 +1,5 @@
 /** Asks for the reference runs that the verdict on a simulated service needs, and returns what they have shown. */
+import type { RunObservation } from '../verdict/observation/observation.ts'
 import type { ServiceRuns } from './service-settings.ts'
 import type { SimulatedReferences } from './simulated-references.ts'
 import type { InputDefinition } from '../definition/input/generate-entity.ts'
@@ -31,7 +32,7 @@ export async function compareService(
   const observed = observeRun(definition, trial)
   const serialRuns = references.of(observed, runs)
   const shown = {
-    baselineCalls: definition.api && (await serialRuns.baseline()).calls,
+    baselineCalls: definition.api && callsOnceReady(await serialRuns.baseline()),
     lostDeadLetters: await lostDeadLetters(definition, observed, trial, serialRuns),
     earlyStalls: await earlyStalls(trial, observed, mustFollow => runs.again({ mustFollow }), serialRuns.baseline),
     rejectsLarge: await rejectsLarge(observed, serialRuns),
@@ -49,3 +50,8 @@ export async function compareService(
     callsInCode: shown.comparison && references.callsInCode,
   }
 }
+
+const callsOnceReady = ({ calls, steps }: RunObservation) =>
+  calls?.filter(
+    call => call.completed.type === 'ok' || !steps.some(({ id, isTooEarly }) => id === call.id && isTooEarly),
+  )

@@ -16,6 +16,8 @@ import type { ApiCounts } from '../../../checkers/sinks.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { shortened } from '../../base/text/shortened.ts'
 import { apiOf, type ServiceApi } from '../hosting/api/service-api.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import { refusalsLine } from './baseline/refused-input.ts'
 import type { Check } from './check.ts'
 import { shownBody } from '../hosting/shown-body.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
@@ -47,6 +49,7 @@ export const checkApi: Check = ({ definition, run, context, trial: { input }, re
     coded('requests-failed', whyOperationAlwaysFails(api, calls, baseline, input)) ??
     coded('requests-failed', whyReadsOrWritesAllFail(api, isShrunk ? [...calls, ...baseline] : calls)) ??
     coded('requests-failed', whyCallFailsWithoutFaults(baseline)) ??
+    coded('requests-failed', whyCallIsRefused(definition, baseline)) ??
     skipped ??
     coded('calls-untested', whyWritesAreEqual(api, [...calls, ...baseline])) ??
     coded('calls-untested', whyReadsAreDiscarded(api, calls)) ??
@@ -91,6 +94,17 @@ function whyCallFailsWithoutFaults(baseline: readonly ApiCall[]): string | undef
     `in the baseline run, a ${call.f} ended with ${call.completed.error}. ` +
       `If that refusal is intended, let the \`outcome\` of ${call.f} return 'fail'`
   )
+}
+
+/** A checker ignores a failed call, so a handler that wrongly refuses some arguments would pass. */
+function whyCallIsRefused(definition: ResolvedService, baseline: readonly ApiCall[]): string | undefined {
+  for (const { f, completed } of baseline) {
+    const status = Number(/^status (4\d\d)$/.exec(String(completed.error))?.[1])
+    const isNamed = definition.api!.operations[f]!.outcome !== undefined || definition.refusals?.[f]?.includes(status)
+    if (completed.type === 'fail' && status > 0 && !isNamed)
+      return `in the baseline run, a ${f} got ${status}. If that is intended, add \`${refusalsLine(definition, f, [status])}\``
+  }
+  return undefined
 }
 
 function whyOperationIsSkipped(calls: readonly ApiCall[], input: InputRecord): string | undefined {

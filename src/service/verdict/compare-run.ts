@@ -7,6 +7,7 @@ import { faultFreePart, learnBaseline, type ServiceBaseline } from './baseline/b
 import { commitOrder } from './baseline/commit-order.ts'
 import { learnEndpoints } from './baseline/endpoints.ts'
 import type { ReferenceRuns } from './baseline/reference-runs.ts'
+import { findUnnamedRefusal } from './baseline/refused-input.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from './observation/observation.ts'
@@ -168,6 +169,8 @@ async function compareWith(
   const lateRepeat = await findLateRepeat(checkedSteps, references, idComparison, sinks)
   const allowedLosses = state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
   const rejections = await findWrongRejections(references, checkedSteps, baseline, state)
+  const refusal = await findUnnamedRefusal(definition, references)
+  if (refusal !== undefined) comparison.unnamedRefusal = refusal
   if (rejections.length > 0) comparison.wrongRejections = rejections
   if (lateRepeat !== undefined) comparison.lateRepeat = lateRepeat
   if (allowedLosses.length > 0) comparison.allowedLosses = allowedLosses

@@ -156,6 +156,8 @@ export interface ServiceComparison {
   readonly serialViolations?: readonly SerialViolation[]
   /** The id of a step that is a dead letter without faults too, although `filtered` does not name it. */
   readonly unnamedDeadLetter?: number
+  /** Describes requests that are refused without faults too, although `refusals` does not name that. */
+  readonly unnamedRefusal?: string
   /** A step of the baseline loses a result by its timing, and no step of the trial does. The trial is unknown. */
   readonly baselineLoss?: SerialViolation
   /** The ids of good steps that were wrongly dead-lettered: without faults, the service processes them. */

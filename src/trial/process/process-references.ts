@@ -269,11 +269,18 @@ export class ProcessReferences {
 }
 
 /** Masks the secrets in a comparison. Sink names stay, because the verdict looks them up. Calls are already masked. */
-function maskedAsJson({ baseline, state, variantRejection, ...rest }: ServiceComparison): ServiceComparison {
+function maskedAsJson({
+  baseline,
+  state,
+  variantRejection,
+  unnamedRefusal,
+  ...rest
+}: ServiceComparison): ServiceComparison {
   const { problem, lastError, notes } = baseline
   const withoutSecrets = {
     ...rest,
     baseline: { ...baseline, ...maskedSentences({ problem, lastError, notes }) },
+    ...maskedSentences({ unnamedRefusal }),
     ...masked({ state, variantRejection }),
   }
   return JSON.parse(JSON.stringify(withoutSecrets)) as ServiceComparison

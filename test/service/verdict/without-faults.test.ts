@@ -1,6 +1,6 @@
 /** Without faults, each input succeeds and each listed result is written, unless the definition names the refusal. */
 import { describe, expect, it } from 'vitest'
-import { type Handler, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
+import { type Handler, type Model, outcomeOf, requestOf, upTo, verdictOf } from './model-service.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id })
 const whyOf = async (model: Model, deliveries = [0, 2]) => {
@@ -44,6 +44,15 @@ it('a refused request must have its status in `refusals`', async () => {
     unknown('requests-failed', "refusals: { 'POST /': [409, 422] }"),
   )
   expect(await outcomeOf({ ...model, source, refusals: { 'POST /': [422] } }, upTo(5))).toBe('valid')
+})
+
+it('so must one that only the trial has, unless a run without faults accepts it', async () => {
+  const source = () => 'POST /'
+  const model: Model = { handle: (one, world) => one.n !== 20 && bills(one, world), hasRequests: true, source }
+  const refusing = { ...model, invalid: 20 }
+  expect(await whyOf(refusing, [0, 20])).toMatchObject(unknown('requests-failed', "refusals: { 'POST /': [422] }"))
+  expect(await outcomeOf({ ...refusing, refusals: { 'POST /': [422] } }, [0, 20])).toBe('valid')
+  expect(await outcomeOf({ ...model, step: n => n === 20 && requestOf(n, 500) }, [0, 20])).toBe('valid')
 })
 
 describe('a listed result', () => {

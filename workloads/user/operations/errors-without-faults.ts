@@ -20,8 +20,16 @@ export function noteError(runState: UserState, calls: UserCalls, f: string, mess
   const line = calls.lineIn(error?.stack)
   // Messages often contain ids, so they would give a note for each operation.
   const sink = [f, line, error?.name, error && Reflect.get(error, 'code')].filter(Boolean).map(String).join(' ')
-  const errors = runState.errorsWithoutFaults
-  const text = `${f} ended with info: ${message}${line === null ? '' : ` (${line})`}`
+  countError(runState, sink, `${f} ended with info: ${message}${line === null ? '' : ` (${line})`}`)
+}
+
+/** @param cause such as `process.exit(1)`, by which the process has ended itself during the operation */
+export function noteExit(runState: UserState, f: string, cause: string): void {
+  runState.hasErrors = true
+  if (runState.isWithoutFaults()) countError(runState, `${f} ${cause}`, `${f} ended with ${cause}`)
+}
+
+function countError({ errorsWithoutFaults: errors }: UserState, sink: string, text: string): void {
   const earlier = errors.get(sink) ?? { kind: 'error', sink, amount: 0, text }
   errors.set(sink, { ...earlier, amount: earlier.amount + 1 })
 }

@@ -5,6 +5,7 @@ import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { callingStack } from '../scripts/user-place.ts'
 import type { ClientCrash } from '../user-record.ts'
 import type { UserContext } from '../user-state.ts'
+import { noteExit } from './errors-without-faults.ts'
 
 const LONGEST_ERROR = 200
 
@@ -24,6 +25,8 @@ export function noteCrash(
   const isDone = isCleanExit && typeof cause === 'string' && !clients.some(one => one.host === host)
   if (clients.length === 0 || isDone) return
   const how = typeof cause === 'string' ? { text: cause, kind: cause, stack: callingStack() } : ofError(cause.uncaught)
+  const operation = clients.find(one => one.host === host)?.pending?.operation
+  if (typeof cause === 'string' && operation !== undefined) noteExit(runState, operation.f, cause)
   const isWithoutFaults = runState.isWithoutFaults()
   runState.clientCrashes.push({ host, time: env.now(), ...how, isUncaught: typeof cause !== 'string', isWithoutFaults })
 }

@@ -9,6 +9,7 @@ import type { UserFinding } from '../../../../workloads/user/scripts/finished-tr
 import { count, timeSpan } from '../../../base/text/words.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import { commitOrder, entityOrder } from '../baseline/commit-order.ts'
+import { hasDefinedInput } from '../baseline/refused-input.ts'
 import { missedSinks } from '../baseline/required-sinks.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
@@ -53,14 +54,13 @@ export async function compareDeadLetters(
   const reference =
     baselineFor(dead, await runs.baseline()) ?? (await references.quick(orderOf(selection.possible, trial.writes)))
   const rejected = new Set(deadLettersIn(reference).map(({ id }) => id))
-  // Conditions and variants change the input, and a step may be rejected because a fault has hit an earlier one.
-  const isAsDefined = trial.hasConditions !== true && !trial.steps.some(({ isVaried }) => isVaried)
+  // A step may be rejected because a fault has hit an earlier one.
   const unnamed = dead.find(
     ({ id, mayBeFiltered, follows, entity }) => rejected.has(id) && (mayBeFiltered ?? follows ?? entity) === undefined,
   )
   return {
     avoidable: dead.flatMap(({ id }) => (rejected.has(id) ? [] : id)),
-    unnamed: isAsDefined ? unnamed?.id : undefined,
+    unnamed: hasDefinedInput(trial) ? unnamed?.id : undefined,
   }
 }
 

@@ -108,8 +108,10 @@ export function whyBaselineIsBroken(checkedRun: CheckedRun): UnknownVerdict | un
   return { ...coded(problem.code, problem.text), isHopeless: true }
 }
 
-/** Returns why the trial is unknown if it has input that the baseline lacks, and that is a dead letter without faults. */
+/** Returns why the trial is unknown if it has input that the baseline lacks, and that is refused without faults. */
 export function whyInputIsRefused({ steps, comparison }: CheckedRun): UnknownVerdict | undefined {
+  if (comparison.unnamedRefusal !== undefined)
+    return coded('requests-failed', `in a run without faults, ${comparison.unnamedRefusal}`)
   const step = steps.find(({ id }) => id === comparison.unnamedDeadLetter)
   if (step === undefined) return undefined
   const sink = withoutCredentials(step.deadLetters[0]!)

@@ -10,12 +10,15 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { isOwnTopic, type Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import { shownBody } from '../../hosting/shown-body.ts'
 import { isTopic, type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
-import type { RunObservation } from '../observation/observation.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import type { TrialReferences } from '../trial-references.ts'
 import type { BaselineProblem } from './broken-service.ts'
+import { commitOrder } from './commit-order.ts'
+import { contentOf } from './shared-steps.ts'
 
 const MAX_SHOWN_LENGTH = 300
 
-const bySource = (steps: readonly LocatedStep[]) =>
+const bySource = <Step extends ObservedStep>(steps: readonly Step[]) =>
   groupBy(
     steps.filter(({ checks }) => checks === 'all'),
     ({ source }) => source,
@@ -53,30 +56,61 @@ export function deadLetterAdvice({ id, record, sample }: LocatedStep, ofSource: 
     : `One is record ${id}${value}. If that is intended, select such records in their feed with \`filtered: ${filter}\``
 }
 
+const isUnnamedRefusal = ({ refusals = {} }: ResolvedService, step: ObservedStep): boolean =>
+  step.request !== undefined &&
+  step.checks === 'all' &&
+  !(step.isAcknowledged || step.isVaried || step.isTooEarly) &&
+  !refusals[step.source]?.includes(step.request.response?.status ?? 0)
+
+/** Returns the line of the definition that names these statuses, beside those that it names already. */
+export function refusalsLine({ refusals = {} }: ResolvedService, route: string, statuses: readonly number[]): string {
+  const all = [...new Set([...(refusals[route] ?? []), ...statuses])].sort((a, b) => a - b)
+  return `refusals: { '${route}': [${all.join(', ')}] }`
+}
+
 /** @param steps those of a run without faults */
 export function refusedRequest(
-  { refusals = {} }: ResolvedService,
-  steps: readonly LocatedStep[],
+  definition: ResolvedService,
+  steps: readonly ObservedStep[],
 ): BaselineProblem | undefined {
   for (const [route, own] of bySource(steps)) {
-    const named = refusals[route] ?? []
-    const refused = own.filter(
-      ({ request, isAcknowledged, isVaried }) =>
-        request !== undefined && !isAcknowledged && !isVaried && !named.includes(request.response?.status ?? 0),
-    )
+    const refused = own.filter(step => isUnnamedRefusal(definition, step))
     if (refused.length === 0) continue
     const { id, response, error } = refused[0]!.request!
     const got = response
       ? shortened(`${response.status} ${shownBody(response)}`.replace(/\s+/g, ' ').trim(), MAX_SHOWN_LENGTH)
       : `no response (${error})`
-    const statuses = [...new Set([...named, ...refused.flatMap(({ request }) => request!.response?.status ?? [])])]
-    const line = `refusals: { '${route}': [${statuses.sort((a, b) => a - b).join(', ')}] }`
+    const statuses = refused.flatMap(({ request }) => request!.response?.status ?? [])
+    const line = refusalsLine(definition, route, statuses)
     const advice = response ? `. If that is intended, add \`${line}\`` : ''
     const text = `${refused.length} of ${own.length} requests ${route} are not accepted. Request ${id} got ${got}${advice}`
     return { code: 'requests-failed', sink: route, text }
   }
   return undefined
 }
+
+/** Describes a request of the trial that the baseline lacks, and that is refused without faults too. */
+export async function findUnnamedRefusal(
+  definition: ResolvedService,
+  references: TrialReferences,
+): Promise<string | undefined> {
+  const { trial, selection, runs } = references
+  const isRefused = (step: ObservedStep): boolean =>
+    step.request?.response !== undefined && isUnnamedRefusal(definition, step)
+  // A step of an entity may be refused because a fault has hit an earlier one.
+  const refused = trial.steps.filter(step => isRefused(step) && step.follows === undefined)
+  if (refused.length === 0 || !hasDefinedInput(trial)) return undefined
+  const known = new Map((await runs.baseline()).steps.map(step => [step.id, contentOf(step)]))
+  const ids = new Set(refused.filter(step => known.get(step.id) !== contentOf(step)).map(({ id }) => id))
+  if (ids.size === 0) return undefined
+  const { steps } = await references.quick(commitOrder(selection.possible, trial.writes))
+  const relevant = steps.filter(step => step.isAcknowledged || (ids.has(step.id) && isRefused(step)))
+  return refusedRequest(definition, relevant)?.text
+}
+
+/** Conditions and variants change the input, so that the definition cannot name what is refused. */
+export const hasDefinedInput = ({ hasConditions, steps }: RunObservation): boolean =>
+  hasConditions !== true && !steps.some(({ isVaried }) => isVaried)
 
 /**
  * Finds a topic that counts as a result only by default, but may hold refusals. No run can tell the two apart, because

@@ -7,7 +7,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { idsIn } from '../../side-effects.ts'
 
-const contentOf = ({ source, record, request, checks }: ObservedStep): string =>
+export const contentOf = ({ source, record, request, checks }: ObservedStep): string =>
   JSON.stringify([source, checks, record?.value, request?.path, request?.body])
 
 /**

@@ -40,6 +40,8 @@ export interface ObservedStep extends StepOrigin {
   readonly request?: SentRequest | undefined
   /** Kafka has acknowledged the record, or the request got a 2xx. */
   readonly isAcknowledged: boolean
+  /** The request came before its instance was ready or its port was known, so its response is no refusal. */
+  readonly isTooEarly?: true
   /** What is checked. With `repeats`, the step needs no side effect, but must not have one twice. */
   readonly checks: 'all' | 'repeats' | 'none'
   /** The `filtered` of its feed names the record. */

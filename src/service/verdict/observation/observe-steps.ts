@@ -8,6 +8,7 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { isFiltered } from '../../definition/feeds/filtered.ts'
 import { isAccepted, routeNames } from '../../hosting/requests/http-messages.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
+import { earlyRequests } from './early-requests.ts'
 import type { ObservedStep } from './observation.ts'
 import { FIRST_FINAL_ID } from '../../hosting/api/service-api.ts'
 import type { SeededDefinition } from '../../definition/feeds/seeds.ts'
@@ -138,6 +139,7 @@ function requestSteps(
   const invoked = history.filter(({ type, f }) => type === 'invoke' && f === 'request')
   const sentAt = new Map(invoked.map(({ value, time }) => [(value as readonly [string, number])[1], time]))
   const planned = input.requests.filter(({ id }) => id < FIRST_FINAL_ID)
+  const early = earlyRequests(input)
   return planned.map(request => {
     const { id, route, key, response } = request
     const { checked = true, times = {} } = (key === undefined && requests[routes.indexOf(route)]) || {}
@@ -150,6 +152,7 @@ function requestSteps(
       times,
       deliveries: [sentAt.get(id) ?? 0],
       resetTo: resets.get(id),
+      ...(early.has(id) && { isTooEarly: true }),
     }
   })
 }

@@ -120,6 +120,16 @@ describe('a trial proves nothing', LONG, () => {
     expect(await run(withRead({ result: ({ body }) => body }))).toMatchObject({ verdict: 'unknown', findings: [] })
   })
 
+  it('if some calls get a 4xx without faults that the definition does not name', async () => {
+    const { write, read } = REGISTER.operations
+    const request: typeof write.request = call =>
+      call.id % 3 === 0 ? { path: '/registers/none' } : write.request(call)
+    const api = { ...LINEARIZABLE, operations: { read, write: { ...write, request } } }
+    const { verdict, results } = await run(keyValue(api, BARRIER, FEW))
+    expect([verdict, JSON.stringify(results)]).toEqual(['unknown', expect.stringContaining("{ 'write': [404] }")])
+    expect((await run(keyValue(api, BARRIER, { ...FEW, refusals: { write: [404] } }))).verdict).toBe('valid')
+  })
+
   it('if no read succeeds', async () => {
     const { verdict, results } = await run(withRead({ outcome: () => 'unknown' }))
     expect(verdict).toBe('unknown')

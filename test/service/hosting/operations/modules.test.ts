@@ -31,8 +31,8 @@ async function run(more: Partial<ServiceOptions>, faults: Plan['faults'] | strin
 const inMode = (MODE: string) => ({ env: { MODE } })
 
 it('gives each process its own modules, and goes on with the next operation after a crash', async () => {
-  const { verdict, stats, history } = await run({ ...inMode('exits'), finalOperations: [{ f: 'generate' }] })
-  expect([verdict, stats]).toEqual(['valid', { generate: { ok: 10, fail: 0, info: 2 } }])
+  const { stats, history } = await run({ ...inMode('exits'), finalOperations: [{ f: 'generate' }] })
+  expect(stats).toEqual({ generate: { ok: 10, fail: 0, info: 2 } })
   const firstIds = history.map(({ value }) => String(value)).filter(id => id.endsWith('/1'))
   expect(firstIds.sort()).toEqual(['ids-1/0/1', 'ids-1/1/1', 'ids-2/0/1', 'ids-2/1/1'])
 })
@@ -49,13 +49,19 @@ it('fails a process that dies of an unhandled rejection without faults', async (
   })
 })
 
-it('fails such a process if a fault came first, or if its listener exits', LONG, async () => {
+it('passes no operation that exits without faults', async () => {
+  const result = await run(inMode('exits'))
+  expect(result.verdict).toBe('unknown')
+  expect(JSON.stringify(result.results)).toContain('without faults, generate ended with process.exit(1), 2 times')
+  expect(warningsIn(result)).toContainEqual(['exit', 2, expect.stringMatching(/exit\(1\) .*operations.mjs:\d+\)$/)])
+})
+
+it('fails a process with an uncaught error if a fault came first, or if its listener exits', LONG, async () => {
   expect(firstBad(await run(inMode('rejects'), killAt(0)))?.anomaly).toBe('client-error')
   expect(firstBad(await run(inMode('listens')))?.title).toContain('an uncaught SyntaxError')
 })
 
 it.each([
-  ['process.exit(1)', 2, inMode('exits'), []],
   ['an uncaught Error: the lock is held', 1, inMode('stale-lock'), killAt(1_000_000)],
   ['an uncaught Error: not awaited', 2, { ...inMode('rejects'), limits: { crashes: 2 } }, []],
 ])('counts the crashes by %s, and names their line', LONG, async (cause, amount, more, faults) => {

@@ -78,6 +78,11 @@ it('finds the port beside that of metrics, and gives `check` the responses', asy
   expect(verdict).toBe('valid')
 })
 
+it('takes the response of the port for metrics for no refusal', LONG, async () => {
+  const requests = [{ path: '/tickets', body: (id: number) => ({ ticketId: id, seat: 7 }) }]
+  expect((await run(service('awaited', { requests }))).verdict).toBe('valid')
+})
+
 describe('a service with feeds and requests', LONG, () => {
   const both = (MODE: string, BOOKINGS: string): Workload =>
     service(MODE, { env: { MODE, BOOKINGS }, feeds: [{ name: 'bookings', partitions: 1, value: String }] })
