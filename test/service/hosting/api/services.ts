@@ -69,13 +69,7 @@ export const lease = (env = {}, options: Partial<ServiceOptions> = {}) =>
     api: {
       model: 'unique-ids',
       consistency: 'linearizable',
-      operations: {
-        generate: {
-          request: () => ({ method: 'POST', path: '/ids' }),
-          // An instance without the lease refuses.
-          outcome: response => (response?.status === 503 ? 'fail' : undefined),
-        },
-      },
+      operations: { generate: { request: () => ({ method: 'POST', path: '/ids' }) } },
     },
     ...options,
   })
