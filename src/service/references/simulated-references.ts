@@ -26,7 +26,6 @@ import type { InputOperation } from '../../config/input.ts'
 import { withAims } from '../hosting/injection/aimed-input.ts'
 import { withFailureResponses } from '../definition/failure-responses.ts'
 import { withFurtherErrors } from '../../plan/sweep/refusals.ts'
-import { isInspected } from '../../base/runtime/debugging.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { hasOnlyOperations } from '../hosting/operations/definition.ts'
 import { QUIET_US } from '../hosting/traffic/quiet-periods.ts'
@@ -80,10 +79,7 @@ export class SimulatedReferences {
   /** The feeds that the service loads at its start. The first baseline shows them, and each later run fills them. */
   loadedFeeds: readonly string[] = []
 
-  /**
-   * Undefined until the baseline has run, and under a debugger, whose breakpoints must hit the trial first. Each run
-   * then waits for all timers.
-   */
+  /** Undefined until the baseline has run. */
   timers: KnownTimers | undefined = undefined
 
   private readonly minSteps: number
@@ -182,8 +178,7 @@ export class SimulatedReferences {
       this.loadedFeeds = [...this.loadedFeeds, ...loaded]
       return this.baseline(runs)
     }
-    if (!isInspected())
-      this.timers = { sites: record.traffic?.timerSites ?? new Set(), haveWork: hasTimedWork(run, this.definition) }
+    this.timers = { sites: record.traffic?.timerSites ?? new Set(), haveWork: hasTimedWork(run, this.definition) }
     this.survey = survey
     this.hasIsolatedWrites = record.hasIsolatedWrites
     this.coverage = coverage
@@ -195,7 +190,7 @@ export class SimulatedReferences {
   async prepareTrial(runs: ServiceRuns): Promise<void> {
     const { definition } = this
     const isCompared = definition.defaultCheck && !hasOnlyOperations(definition)
-    if ((isCompared && !isInspected()) || this.loadableFeeds.length > 0) await this.baseline(runs)
+    if (isCompared || this.loadableFeeds.length > 0) await this.baseline(runs)
   }
 
   private get loadableFeeds(): readonly string[] {

@@ -58,7 +58,9 @@ await consumer.run({
     console.log('fee', fee, await redis.get('lock'), process.env.API_KEY)
     await fetch('http://bank.example/fees', { method: 'POST', body: message.value })
   },
-})`,
+})
+// Only the baseline shows that a run need not wait for this timer.
+setInterval(() => {}, 100_000)`,
   'fees.cts': `enum Rate { Low = 1, Middle, High }
 const logged = (..._: unknown[]) => {}
 

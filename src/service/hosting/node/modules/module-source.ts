@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { Script } from 'node:vm'
-import { publishRuntimeEvent } from '../../../../base/runtime/debugging.ts'
+import { isInspected, publishRuntimeEvent } from '../../../../base/runtime/debugging.ts'
 import { decodeLeniently } from '../../../../base/files/file-text.ts'
 import { isInPackages } from '../../../../base/files/native-path.ts'
 import type { RewriterOf } from '../../probe.ts'
@@ -78,6 +78,11 @@ const LOOKS_LIKE_MODULE = /(?:import|export) statement|import\.meta|Unexpected t
 
 /** A longer module gets no coverage counters. It is a bundle or generated code, and would take seconds to parse. */
 const MAX_COUNTED_LENGTH = 250_000
+/**
+ * The baseline runs before the trial, but breakpoints must hit the trial first. A debugger finds a script by this URL,
+ * whereas the stacks of a service have the name of the file.
+ */
+const WITHOUT_BREAKPOINTS = '\n//# sourceURL=kafka-trial:baseline'
 /** By convention, code generators put one of these markers into a comment at the top of a file. */
 const GENERATED = /(?:\/\/|\*).*(?:@generated\b|\bgenerated\b.*\bdo not edit\b)/i
 const HEADER_LENGTH = 500
@@ -173,17 +178,22 @@ export class ModuleSources {
     const before = `${outside}(${heads[1]}{${edited.prologue}`
     const comment = transformed === undefined ? '' : sourceMapComment(transformed, edited, before.length)
     const text = withOwnStackSettings(`${before}${edited.text}\n})${closing}})`)
+    const isCountable = text.length <= MAX_COUNTED_LENGTH
     const build = (coverage: RunCoverage | undefined) => {
       const map = new CodeMap(file, before.length, edited.shifts, transformed)
       const isGenerated = this.generated.has(file)
       const script = { file, text, isGenerated, functionAt: outside.length, codeAt: before.length }
-      const counted = coverage && map.counting(text, lineAt => addCounters({ ...script, lineAt }, coverage.isSurveyed))
+      const counted =
+        coverage && isCountable
+          ? map.counting(text, lineAt => addCounters({ ...script, lineAt }, coverage.isSurveyed))
+          : undefined
       showInStacks(file, map)
-      const outer = new Script((counted?.text ?? text) + comment, { filename: file }).runInThisContext() as Outer
+      const ending = coverage?.isSurveyed === true && isInspected() ? WITHOUT_BREAKPOINTS : comment
+      const outer = new Script((counted?.text ?? text) + ending, { filename: file }).runInThisContext() as Outer
       publishRuntimeEvent({ kind: 'module-compiled', file, column: before.length })
       return { outer, map, outline: counted?.outline }
     }
-    if (!isUserPath(file) || text.length > MAX_COUNTED_LENGTH) return build(undefined).outer
+    if (!isUserPath(file) || !(isCountable || isInspected())) return build(undefined).outer
 
     // Each level of instrumentation needs a separate build: none, counters only, and counters with recorded values.
     const builds = new Map<boolean | undefined, ReturnType<typeof build>>()
