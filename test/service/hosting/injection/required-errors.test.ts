@@ -1,7 +1,7 @@
 /** The errors with which the sweep of a simulated service refuses each request, beside the usual one. */
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { defineService } from '../../../../src/index.ts'
+import { defineService, type ServiceOptions } from '../../../../src/index.ts'
 import { experimentText } from '../../../../src/plan/sweep/experiment.ts'
 import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
 import { furtherErrorsAt, refusalOf } from '../../../../src/plan/sweep/refusals.ts'
@@ -62,6 +62,33 @@ it('the sweep finds a service that swallows only a deadlock', LONG, async () => 
     ['deadlock', 'never-handled'],
     ['terminated', undefined],
   ])
+})
+
+it.each<[string, Partial<ServiceOptions>, readonly string[]]>([
+  ['http', {}, ['no-response']],
+  ['sqlite', { sqlite: { file: 'orders.db' }, instances: 1 }, ['SQLITE_BUSY', 'SQLITE_IOERR']],
+  ['redis', { redis: { results: ['order:*'] } }, ['conflict', 'unavailable', 'full', 'too-many-clients']],
+  [
+    'postgres',
+    {
+      postgres: { migrations: 'CREATE TABLE orders (id bigint PRIMARY KEY)' },
+      env: { DATABASE_URL: '{postgres}' },
+    },
+    [...OF_WRITE, 'serialization-failure', 'too-many-connections'],
+  ],
+])('each error of %s fires, and a service that retries passes', LONG, async (STORE, more, expected) => {
+  const workload = defineService({
+    name: 'keeper',
+    entry: '../../programs/keeper.cjs',
+    feeds: [{ name: 'orders', partitions: 1 }],
+    records: [6, 6],
+    ...more,
+    env: { STORE, ...more.env },
+  })
+  const { singles } = planSweep((await surveyPoints(workload)).points, { faults: ['refuse'], seed: '' })
+  const ofStore = singles.filter(([aimed]) => aimed!.error !== undefined && !aimed!.point.includes('OffsetCommit'))
+  expect(ofStore.map(([aimed]) => aimed!.error)).toEqual(expected)
+  for (const one of ofStore) expect(await findingsOf(workload, one)).toEqual([])
 })
 
 it('the sweep of generated operations has these errors and 429 too', LONG, async () => {
