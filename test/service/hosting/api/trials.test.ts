@@ -249,10 +249,9 @@ it('checks calls beside the default check', NIGHTLY, async () => {
 })
 
 it('finds that a lease trusts the wall clock, and passes one with a fencing token', NIGHTLY, async () => {
+  const skew: Experiment = [{ fault: 'skew-clock', point: 'after Fetch leases', nth: 11 }]
   const outcomeOf = async (workload: Workload, isSkewed: boolean) => {
-    const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: ['clock'] } as const
-    const plan = await planOfSeed('23ve3jni9m', options, workload)
-    const result = await runTrial(isSkewed ? plan : { ...plan, faults: [] }, workload)
+    const result = await run(workload, isSkewed ? skew : [])
     return firstBad(result)?.anomaly ?? result.verdict
   }
   expect(await outcomeOf(lease(), false)).toBe('valid')
