@@ -12,10 +12,10 @@ import { fetchControlCalls } from '../story/service/client-calls.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
 import { commitAfter, type ServiceCommit } from '../story/service/service-commits.ts'
 import { isSameWrite, type RecordActivity } from '../story/service/service-run.ts'
-import { isRuledOut, type ServiceWrite } from '../story/service/service-writes.ts'
+import type { ServiceWrite } from '../story/service/service-writes.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/service/attempts.ts'
-import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/service/attempt-log.ts'
+import { carriesId, mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/service/attempt-log.ts'
 import { touchesSink } from '../story/service/row-match.ts'
 import { claim } from './proofs.ts'
 import { type Detector, type FoundCause, recordBefore, recordFields, type DetectorContext } from './detector.ts'
@@ -171,11 +171,7 @@ function retriedWrite(context: DetectorContext): FoundCause[] {
   const { id = activity?.id, place: reportedSink } = serviceEvidence(finding)
   const isInQuestion = activity?.isReportedSink ?? ((sink: string) => isSameSink(sink, reportedSink ?? ''))
   const writes = attemptLog(context).attempts.filter(
-    one =>
-      mayHaveWritten(one) &&
-      one.ids.includes(String(id)) &&
-      isInQuestion(one.sink) &&
-      !isRuledOut(one, String(id), context),
+    one => mayHaveWritten(one) && carriesId(one, String(id)) && isInQuestion(one.sink),
   )
   const deliveryOf = ({ deliveries }: ServiceAttempt) => deliveries.find(({ input }) => input.id === String(id))
   const second = writes.find((one, at) => writes.slice(0, at).some(({ signature }) => signature === one.signature))

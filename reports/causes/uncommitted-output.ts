@@ -83,20 +83,6 @@ function isRolledBack(write: ServiceAttempt, context: DetectorContext): boolean 
   if (changesNothing(write.query!)) return false
   if (!isCommit(last)) return write.effect === 'none'
   if (last.end !== undefined) return last.end.data.error !== null || last.end.data.result.startsWith('ROLLBACK')
-  // The COMMIT got no response. A simulated database reports its commits, and so shows whether this one arrived.
-  const { timeline, trace } = context
-  const commits = [...trace].flatMap(one =>
-    one.type === 'observation' && one.event.kind === 'database-commit' && one.event.phase === 'durable'
-      ? { time: one.time, client: one.event.client }
-      : [],
-  )
-  const { host, time } = last.event
-  const restart = timeline.events.find(one => one.time > time && one.host === host && one.kind === 'started')
-  const retry = attemptLog(context).attempts.find(
-    one => one.index > last.index && one.signature === write.signature && one.ids.join() === write.ids.join(),
-  )
-  // A retry that finds the row shows that a delayed COMMIT has arrived after all.
-  if (retry !== undefined && (retry.error !== undefined || changesNothing(retry.query!))) return false
-  const until = Math.min(restart?.time ?? Infinity, retry?.end?.event.time ?? Infinity)
-  return commits.length > 0 && !commits.some(one => one.client === host && one.time >= time && one.time < until)
+  // The COMMIT got no response, so only the record shows whether it has arrived.
+  return !attemptLog(context).attempts.some(one => one.transaction === write.transaction && mayHaveWritten(one))
 }

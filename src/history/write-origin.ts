@@ -1,6 +1,7 @@
 /**
- * Decides which inputs (records, requests or operations) have made a write. The verdict, the runner of real processes
- * and the reports observe different things, so each of them collects its own evidence, and all pass it to `originOf`:
+ * Decides which inputs (records, requests or operations) have made a write. The verdict and the runner of real
+ * processes each collect their own evidence for `originOf`. Reports read the verdict's answer, and ask only for what
+ * the trace alone shows: a failed attempt, or a write without an id in a run that is not serial.
  *
  * 1. A write with the id of an input belongs to that input, unless an input in progress refers to it. If payment 18
  *    names order 17, a write with the id 17 belongs to the payment while that is being handled.

@@ -13,6 +13,7 @@ import { inputGroups, isInputOperation } from '../config/input.ts'
 import type { Fault } from '../nemesis/fault.ts'
 import { applyConditions } from '../plan/conditions/apply-conditions.ts'
 import type { Plan } from '../plan/plan.ts'
+import type { RecordedWrite } from '../../reports/story/service/recorded-writes.ts'
 import { ColumnarTrace } from '../simulator/trace/columnar-trace.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
@@ -60,11 +61,15 @@ async function runControl(control: Control, original: Plan, workload: Workload):
   if (plan === undefined) return undefined
   const trace = new ColumnarTrace()
   try {
-    const { history, findings, verdict } = await runTrial(plan, workload, { trace })
+    let writes: readonly RecordedWrite[] = []
+    const { history, findings, verdict } = await runTrial(plan, workload, {
+      trace,
+      onWrites: all => void (writes = all),
+    })
     return {
       hasCommitted: hasCommitted(trace),
       subscribed: subscribedTopics(trace),
-      attempts: logOf({ plan, history, trace }, varied).attempts,
+      attempts: logOf({ plan, history, trace, writes }, varied).attempts,
       inputs: sentInputs(plan, varied, history),
       isValid: verdict === 'valid',
       hasStalled: findings.some(({ anomaly }) => anomaly === 'no-progress'),

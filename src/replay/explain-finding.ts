@@ -45,10 +45,10 @@ export function explain(finding: Finding, { plan, references = [], ...seen }: Se
   return { program, told, causes, difference, sideBySide: difference && sideBySide(difference, run.nameOf) }
 }
 
-export function logOf({ plan, history, trace }: TracedReference, workload: Workload): ServiceLog {
+export function logOf({ plan, history, trace, writes }: TracedReference, workload: Workload): ServiceLog {
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
   return attemptLog(
-    { timeline, trace, programs: programsOf(plan), inputs: sentInputs(plan, workload, history) },
+    { timeline, trace, writes, programs: programsOf(plan), inputs: sentInputs(plan, workload, history) },
     { isSerial: true },
   )
 }

@@ -49,7 +49,7 @@ import type { TracedContinuation, TracedReference } from '../trial/running-trial
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 import { isService } from '../config/workload-kind.ts'
 import { asService, asUserWorkload } from '../../workloads/kinds.ts'
-import type { RecordedWrite } from '../../reports/story/service/service-writes.ts'
+import type { RecordedWrite } from '../../reports/story/service/recorded-writes.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {

@@ -10,6 +10,7 @@ import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './defi
 import { serializedNumber } from './definition/feeds/serialized-numbers.ts'
 import { unpacked } from './hosting/packed-body.ts'
 import type { HttpRequest } from './hosting/runtime.ts'
+import type { TracePosition } from './record/writes.ts'
 import type { Micros } from '../base/time.ts'
 import { IDEMPOTENCY_HEADER } from '../base/names/idempotency-header.ts'
 import { RECORD_IDS, ID_DIGITS } from '../base/names/record-ids.ts'
@@ -62,6 +63,8 @@ export interface SideEffect {
   readonly time?: Micros
   /** Set only for calls: the machine of the calling process, and the number of its earlier starts. */
   readonly process?: string
+  /** Set only for the calls of a traced run. */
+  readonly traced?: TracePosition
   /** Present if it is a change of a seeded row: its table, and the column unless the row was deleted. */
   readonly seeded?: { readonly sink: string; readonly column?: string }
 }

@@ -1,6 +1,7 @@
 /** Tests the causes that follow from what a service wrote, rolled back, paused or sought. Each has twins without it. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
+import type { RecordedWrite } from '../../reports/story/service/recorded-writes.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { failureConditions } from '../../reports/condition-sentence.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
@@ -35,14 +36,19 @@ const bill =
     run.bill(time, host, offset, `{"id":${ID},"ticket":"t${offset}"}`).confirm(time + 2_000, host, offset)
 const kill = observe(A, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
 
-function explain(anomaly: string, evidence: Finding['evidence'], steps: readonly Step[]) {
+function explain(
+  anomaly: string,
+  evidence: Finding['evidence'],
+  steps: readonly Step[],
+  writes?: readonly RecordedWrite[],
+) {
   const service = new ServiceTrace()
   for (const offset of [0, 1, 2]) service.write(offset * 2_000, 'client-1', 'orders', offset, `{"id":${ID + offset}}`)
   steps.forEach((step, nth) => step(service, (nth + 1) * 10_000))
   const common = { checker: SMALL.workload, title: '', contradiction: '', guarantee: null, steps: [] }
   const finding: Finding = { ...common, anomaly, evidence, status: 'bad', isUsers: true, isBuiltIn: true }
   const { trace } = service
-  const run = { finding, trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String }
+  const run = { finding, trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String, writes }
   const found = findCauses(run, () => undefined)
   const cause = found[0]?.cause
   const story = buildStory({ ...run, plan: SMALL, history: [], causes: found })
@@ -142,16 +148,15 @@ const TWICE = {
 
 describe('a send within a database transaction', () => {
   const insert = sql(A, `INSERT INTO tickets VALUES (${ID})`, 'INSERT 0 1', true)
-  const durable = (client: string) => observe('postgres', { kind: 'database-commit', phase: 'durable', client })
-  const after = (steps: readonly Step[]) =>
-    explain('handled-twice', TWICE, [
-      read(A, 0),
-      sql(A, 'BEGIN', 'BEGIN', true),
-      ...steps,
-      read(B, 0),
-      bill(B, 1),
-      durable(B),
-    ])
+  const writes: RecordedWrite[] = []
+  /** Puts the write of the latest statement into the record. */
+  const durable: Step = ({ trace }) =>
+    writes.push({ kind: 'statement', ids: new Set([ID]), sink: 'table tickets', fate: 'kept', row: trace.length - 1 })
+  const again = [read(B, 0), sql(B, `INSERT INTO tickets VALUES (${ID})`, 'INSERT 0 1'), durable, bill(B, 1)]
+  function after(steps: readonly Step[]) {
+    writes.length = 0
+    return explain('handled-twice', TWICE, [read(A, 0), sql(A, 'BEGIN', 'BEGIN', true), ...steps, ...again], writes)
+  }
 
   it.each([
     ['a kill', [insert, bill(A, 0), kill]],
@@ -171,7 +176,7 @@ describe('a send within a database transaction', () => {
   it.each([
     ['changed no row', [sql(A, `INSERT INTO tickets VALUES (${ID})`, 'INSERT 0 0', true), bill(A, 0), kill]],
     ['was committed', [insert, bill(A, 0), sql(A, 'COMMIT', 'COMMIT'), kill]],
-    ['was committed without a response', [insert, bill(A, 0), sql(A, 'COMMIT', null), durable(A), kill]],
+    ['was committed without a response', [insert, durable, bill(A, 0), sql(A, 'COMMIT', null), kill]],
     [
       'is that of an outbox relay',
       [sql(A, 'DELETE FROM outbox RETURNING id', `DELETE 1 ${ID}`, true), bill(A, 0), kill],

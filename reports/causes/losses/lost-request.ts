@@ -5,7 +5,7 @@ import { isSameSink } from '../../../src/base/names/sink-name.ts'
 import { isAboutId, isForwardedRecord } from '../../story/finding-fields.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../../story/observed-events.ts'
 import { type Attempt, hasSucceeded, attemptText, withTransactionEnd } from '../../story/service/attempts.ts'
-import { attemptLog } from '../../story/service/attempt-log.ts'
+import { attemptLog, carriesId, type ServiceAttempt, tookEffect } from '../../story/service/attempt-log.ts'
 import { goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { droppedAtSigterm, endOfProcess } from '../process-ends.ts'
 import { claim } from '../proofs.ts'
@@ -16,7 +16,7 @@ interface LostRequest {
   readonly request: TracedEvent<'service-requested'>
   /** The 2xx response, if the request got one. */
   readonly response: TracedEvent<'service-responded'> | undefined
-  /** `wanted` has the request's writes to the sinks that lack it, and `done` its successful writes to other sinks. */
+  /** `wanted` has the request's writes to the sinks that lack it, and `done` those to others that took effect. */
   readonly wanted: readonly Attempt[]
   readonly done: readonly Attempt[]
   /** Whether any other request got its 2xx before its write had succeeded. It is undefined if none can be compared. */
@@ -24,7 +24,8 @@ interface LostRequest {
 }
 
 export const lostRequest: Detector = context => {
-  const { finding, timeline, trace, attempts } = context
+  const { finding, timeline, trace } = context
+  const { attempts } = attemptLog(context)
   const { missed, copies } = serviceEvidence(finding)
   if (isForwardedRecord(finding)) return []
   const request = observedEvents('service-requested', 'call', timeline, trace).find(({ data }) =>
@@ -35,8 +36,7 @@ export const lostRequest: Detector = context => {
     ({ data }) => data.phase === 'accepted',
   )
   const isWanted = ({ sink }: Attempt): boolean => missed?.some(one => isSameSink(one, sink)) ?? true
-  const writesFor = (id: number): Attempt[] =>
-    attempts.filter(({ isWrite, ids }) => isWrite && ids.includes(String(id)))
+  const writesFor = (id: number): ServiceAttempt[] => attempts.filter(one => one.isWrite && carriesId(one, String(id)))
   const queries = attempts.flatMap(({ query }) => query ?? [])
   const own = writesFor(request.data.id)
   const samples = accepted.flatMap(({ data, index }) => {
@@ -47,12 +47,13 @@ export const lostRequest: Detector = context => {
     request,
     response: accepted.find(({ data }) => data.id === request.data.id),
     wanted: own.filter(isWanted).map(one => withTransactionEnd(one, queries)),
-    done: own.filter(one => !isWanted(one) && hasSucceeded(one)),
+    done: own.filter(one => !isWanted(one) && tookEffect(one)),
     isEarly: samples.length === 0 ? undefined : samples.includes(true),
   }
   // The write succeeded, so it was lost later, by Kafka or in a rollback.
-  if (lost.wanted.some(hasSucceeded)) return []
-  return lost.done.length > 0 ? halfWritten(lost, missed, context) : acceptedTooEarly(lost, context)
+  if (lost.wanted.some(hasSucceeded) || own.filter(isWanted).some(tookEffect)) return []
+  const hasBegun = lost.done.length > 0 || own.some(one => !isWanted(one) && hasSucceeded(one))
+  return hasBegun ? halfWritten(lost, missed, context) : acceptedTooEarly(lost, context)
 }
 
 /** A process that ends this soon after its first write may have been about to make the second. */
@@ -61,8 +62,7 @@ const SOON_US = 1_000_000
 function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, context: DetectorContext): FoundCause[] {
   const { request, wanted, done } = lost
   const { id } = request.data
-  const { attempts: logged } = attemptLog(context)
-  const first = done.find(({ index }) => logged.some(one => one.index === index && one.effect !== 'none'))
+  const [first] = done
   if (first === undefined || missed === undefined || isRelayed(String(id), context)) return []
   const failed = wanted.findLast(one => one.error !== undefined)
   const end = endOfProcess(request, context)

@@ -15,6 +15,7 @@ import {
   type ServiceAttempt,
   attemptLog,
   soleInputOf,
+  tookEffect,
 } from '../../story/service/attempt-log.ts'
 import { setsActualValue } from '../../story/service/row-match.ts'
 import { recordActivity } from '../../story/service/service-run.ts'
@@ -110,10 +111,10 @@ function repetitions(
   const pairs = own.flatMap((second, at) =>
     own.slice(0, at).flatMap(first => (isRepeated(first, second) ? [[first, second] as const] : [])),
   )
-  // Assume that a write without a response took effect only if the confirmed writes cannot explain the surplus.
+  // The record cannot identify an unacknowledged send, which counts only if nothing else explains the surplus.
   const isExplained = ({ template }: ServiceAttempt): boolean =>
-    changes.filter(one => one.template === template && one.effect === 'done').length > inputs.length
-  return pairs.filter(pair => pair.every(({ effect }) => effect === 'done') || !isExplained(pair[0]))
+    changes.filter(one => one.template === template && tookEffect(one)).length > inputs.length
+  return pairs.filter(pair => pair.every(tookEffect) || !isExplained(pair[0]))
 }
 
 const appliedTwice: WriterDetector = (writer, row, context) => {

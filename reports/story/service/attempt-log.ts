@@ -1,13 +1,14 @@
 /**
  * Builds a log of a service's attempts, which are its database statements, Kafka sends and HTTP calls. Each has its
  * transaction, its effect and the deliveries of inputs that it may belong to. Stories, causes and the comparison of two
- * runs all read this log.
+ * runs all read this log. Where the record of the run has a write, its effect and its inputs come from there.
  */
 import { groupBy } from '../../../src/base/group-by.ts'
 import { originOf, type WriteEvidence, type WriteOrigin } from '../../../src/history/write-origin.ts'
-import { type Attempt, attemptsIn, hasSucceeded, isStoredAt, withTransactionEnd } from './attempts.ts'
+import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
 import { deliveriesIn, type InputDelivery, type ServiceInput } from './deliveries.ts'
 import { reachedDeliveries } from './serial-deliveries.ts'
+import { type RecordedWrite, withRecord } from './recorded-writes.ts'
 import { timersOf } from './timers.ts'
 import { effectOf, type Query, verbOf } from './service-queries.ts'
 import type { ServiceRun } from './service-run.ts'
@@ -32,8 +33,10 @@ export interface ServiceAttempt extends Attempt {
    * The sink and the verb. It is the same for two INSERTs into a table, even if they have different numbers of rows.
    */
   readonly writeKind: string
-  /** `unknown` means that the process never learned whether the write took effect. */
+  /** `unknown` means that the process never learned of the effect, and that the record does not rule it out. */
   readonly effect: 'done' | 'none' | 'unknown'
+  /** What the record of the run has of this attempt. */
+  readonly recorded: readonly RecordedWrite[]
   /** Whether the attempt or its transaction got an error or no response. */
   readonly isInterrupted: boolean
   /** A phrase that says why the effect is not `done`. */
@@ -62,6 +65,13 @@ export const mayBelongTo = ({ deliveries }: ServiceAttempt, input: ServiceInput)
 
 export const mayHaveWritten = ({ isWrite, effect }: ServiceAttempt): boolean => isWrite && effect !== 'none'
 
+export const tookEffect = ({ effect, recorded }: ServiceAttempt): boolean =>
+  effect === 'done' || (effect === 'unknown' && recorded.length > 0)
+
+/** The record also has the ids that are in binary data, or beyond the part of a text that is traced. */
+export const carriesId = ({ ids, recorded }: ServiceAttempt, id: string): boolean =>
+  ids.includes(id) || recorded.some(write => write.ids.has(Number(id)))
+
 const cache = new WeakMap<ObservedRun['timeline'], ServiceLog>()
 
 /**
@@ -76,24 +86,29 @@ export function attemptLog(run: ObservedRun, { isSerial = false } = {}): Service
   const transactions = transactionsOf(queries)
   const deliveries = deliveriesIn(run)
   const byProcess = groupBy(deliveries, ({ start }) => processOf(start))
-  const effectOfAttempt = effectFinder(queries, run)
-  const observed = tracedAttempts.map(attempt => {
+  const seenEffect = responseReader(queries, run)
+  const seen = tracedAttempts.map(attempt => {
     const transaction = attempt.query && transactions.get(attempt.query)
     const statements = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
-    // An id in any statement of a transaction identifies the record of all its statements.
-    const ids = transaction ? idsIn(statements.map(({ data }) => data.uncut ?? data.sql).join(' ')) : attempt.ids
-    const earlier = (byProcess.get(processOf(attempt)) ?? []).filter(({ start }) => start.index < attempt.index)
-    const open = earlier.filter(({ endIndex }) => attempt.index < endIndex).slice(isSerial ? -1 : 0)
-    const signature = `${attempt.sink} ${attempt.template}`
-    const described = {
+    return {
       ...attempt,
-      signature,
+      signature: `${attempt.sink} ${attempt.template}`,
       writeKind: `${attempt.sink} ${attempt.query ? verbOf(attempt.query.data) : ''}`,
-      ...effectOfAttempt(attempt, statements),
+      ...seenEffect(attempt, statements),
       isInterrupted: !hasSucceeded(withTransactionEnd(attempt, statements)),
       transaction,
     }
-    return { attempt: described, evidence: { signature, inProgress: open, ...evidenceOfIds(ids, open, earlier) } }
+  })
+  const observed = withRecord(seen, run.writes ?? [], timeline).map(attempt => {
+    const { signature, transaction } = attempt
+    const earlier = (byProcess.get(processOf(attempt)) ?? []).filter(({ start }) => start.index < attempt.index)
+    const open = earlier.filter(({ endIndex }) => attempt.index < endIndex).slice(isSerial ? -1 : 0)
+    // An id in any statement of a transaction identifies the record of all its statements.
+    const ids = transaction
+      ? idsIn(transaction.queries.map(({ data }) => data.uncut ?? data.sql).join(' '))
+      : attempt.ids
+    const evidence = { signature, inProgress: open, ...evidenceOfIds(ids, open, earlier) }
+    return { attempt, evidence, known: recordedOrigin(attempt, open, earlier) }
   })
   const idle = observed.filter(({ evidence }) => evidence.named === undefined && evidence.inProgress.length === 0)
   const timers = timersOf(
@@ -101,13 +116,30 @@ export function attemptLog(run: ObservedRun, { isSerial = false } = {}): Service
     deliveries,
   )
   const attributed = (reached: readonly (InputDelivery | undefined)[]): ServiceAttempt[] =>
-    observed.map(({ attempt, evidence }, at) => {
-      const { by, inputs } = originOf({ ...evidence, reached: reached[at] }, timers)
+    observed.map(({ attempt, evidence, known }, at) => {
+      const { by, inputs } = known ?? originOf({ ...evidence, reached: reached[at] }, timers)
       return { ...attempt, deliveries: inputs, attributedBy: by }
     })
   // The attempts with ids show the order of the deliveries, which is further evidence for the others.
   const attempts = attributed(reachedDeliveries(attributed([])))
   return cache.set(timeline, { deliveries, attempts }).get(timeline)!
+}
+
+/**
+ * Returns the deliveries of the inputs to which the verdict attributes the attempt's writes. If another input in
+ * progress refers to one of them, as a payment to its order, only the trace shows for which the process was working.
+ */
+function recordedOrigin(
+  { recorded }: Pick<ServiceAttempt, 'recorded'>,
+  open: readonly InputDelivery[],
+  earlier: readonly InputDelivery[],
+): WriteOrigin<InputDelivery> | undefined {
+  const origins = recorded.flatMap(({ origin }) => origin ?? [])
+  const by = (origins.find(one => one.by === 'id') ?? origins[0])?.by
+  if (by === undefined) return undefined
+  const ids = [...new Set(origins.flatMap(one => (one.by === by ? one.inputs.map(String) : [])))]
+  if (by === 'id' && open.some(one => one.ids.some(id => id !== one.input.id && ids.includes(id)))) return undefined
+  return { by, inputs: ids.flatMap(id => earlier.findLast(({ input }) => input.id === id) ?? []) }
 }
 
 /**
@@ -143,8 +175,8 @@ function transactionsOf(queries: readonly Query[]): ReadonlyMap<Query, Transacti
   return transactions
 }
 
-/** Returns a function that works out whether an attempt took effect, given the statements of its transaction. */
-function effectFinder(queries: readonly Query[], { timeline, trace, writes = [] }: ObservedRun) {
+/** Returns a function that reads an attempt's effect from the trace, given the statements of its transaction. */
+function responseReader(queries: readonly Query[], { timeline, trace }: ObservedRun) {
   const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
   const transactions = (['transaction', 'failed'] as const)
     .flatMap(kind => observedEvents('client-transaction', kind, timeline, trace))
@@ -171,15 +203,7 @@ function effectFinder(queries: readonly Query[], { timeline, trace, writes = [] 
     const phases = kind === 'send' ? transactions.filter(change => isSameProcess(change, attempt)) : []
     if (phases.findLast(change => change.index < index)?.data.phase === 'begin') {
       const phase = phases.find(change => change.index > index)?.data.phase
-      if (phase !== 'commit') {
-        // The commit may have arrived, although its response has not.
-        const isRecorded = writes.some(write => write.kind === 'send' && isStoredAt(attempt, write))
-        return {
-          effect: isRecorded ? 'unknown' : 'none',
-          outcome: 'does not see its transaction committed',
-          settledIndex,
-        }
-      }
+      if (phase !== 'commit') return { effect: 'none', outcome: 'does not see its transaction committed', settledIndex }
     }
     if (hasSucceeded(attempt)) return { effect: 'done', outcome: undefined, settledIndex }
     if (kind === 'send' && isNeverStored(attempt, timeline))

@@ -8,9 +8,13 @@ import type { InputDelivery } from './deliveries.ts'
 /** Two executions without an input between them are those of a timer if they are at least this far apart. */
 export const TIMER_US = 50_000
 
+/** A serial run also attributes a write after a commit to its input, which the run that it is compared with cannot. */
+const isOutsideDeliveries = ({ deliveries, attributedBy, index }: ServiceAttempt): boolean =>
+  attributedBy === 'id' ? deliveries.length === 0 : deliveries.every(({ endIndex }) => endIndex <= index)
+
 /** Unlike a handler, a relay or a timer also runs for no input. One run may show that for the attempts of another. */
 export const signaturesOfTimers = (attempts: readonly ServiceAttempt[]): ReadonlySet<string> =>
-  new Set(attempts.filter(({ deliveries }) => deliveries.length === 0).map(({ signature }) => signature))
+  new Set(attempts.filter(isOutsideDeliveries).map(({ signature }) => signature))
 
 type IdleAttempt = Omit<ServiceAttempt, 'deliveries' | 'attributedBy'>
 

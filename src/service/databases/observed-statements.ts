@@ -35,6 +35,7 @@ interface Statement {
 export class ObservedStatements implements ByteTap {
   private readonly env: Env
   private readonly connection: number
+  private readonly link: number | undefined
   private readonly line: () => OfLine
   private readonly number: () => number
   private readonly onEnd: ((statement: EndedStatement) => void) | undefined
@@ -55,7 +56,14 @@ export class ObservedStatements implements ByteTap {
   private result: Message[] = []
 
   /** `line` returns the service's current source line. `number` returns a new id for a connection or statement. */
-  constructor(env: Env, line: () => OfLine, number: () => number, onEnd?: (statement: EndedStatement) => void) {
+  constructor(
+    env: Env,
+    line: () => OfLine,
+    number: () => number,
+    onEnd?: (statement: EndedStatement) => void,
+    link?: number,
+  ) {
+    this.link = link
     this.onEnd = onEnd
     this.env = env
     this.connection = number()
@@ -106,13 +114,17 @@ export class ObservedStatements implements ByteTap {
   }
 
   private begin(text: string, isSimple: boolean): void {
-    const { env, connection } = this
+    const { env, connection, link } = this
     const sql = shortened(text.replace(/\s+/g, ' ').trim(), LONGEST)
     const id = this.number()
     const batch = this.sentBatches
     const statement = { id, sql: text, line: this.line(), isSimple, batch, result: '', error: null }
     this.running.push(statement)
-    const details = { access: accessOf(text, 'postgres'), ...uncutField(text, LONGEST) }
+    const details = {
+      access: accessOf(text, 'postgres'),
+      ...uncutField(text, LONGEST),
+      ...(link !== undefined && { link }),
+    }
     env.cause = env.observe({ kind: 'service-queried', id, connection, sql, ...details, ...statement.line })
   }
 

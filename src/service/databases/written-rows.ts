@@ -12,6 +12,7 @@ import type { ConnectionObserver } from './sqlite/connection.ts'
 import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
 import { literalOf } from './sqlite/values.ts'
 import type { DatabaseError } from '../record/writes.ts'
+import { positionInTrace } from '../hosting/row-writes.ts'
 import type { ServiceState } from '../hosting/service-state.ts'
 
 type Runs = NonNullable<ConnectionObserver['runs']>
@@ -59,6 +60,7 @@ export function notePostgresWrites(
     const { unit, response, volatileRoutines } = settled
     const { rowWrites } = runState
     const time = env.now()
+    const position = positionInTrace(env, session.connection.id)
     if (settled.hasWritten) writers.add(session)
     const statements = unit.statements.flatMap((sql, text) => classifySql(sql, 'postgres').map(one => ({ one, text })))
     const results = response.filter(({ type }) => type === 'C' || type === 's' || type === 'E')
@@ -86,7 +88,11 @@ export function notePostgresWrites(
       }
       const ids = (): ReadonlySet<number> => (allIds ??= idsOfUnit(unit))[text] ?? new Set()
       const uncountedWrites = one.writes.length - (tag.startsWith('SELECT') ? 0 : 1)
-      rowWrites.ran(session, { statement, ids, error, hasChanged, uncountedWrites: Math.max(0, uncountedWrites) }, time)
+      rowWrites.ran(
+        session,
+        { statement, ids, error, hasChanged, uncountedWrites: Math.max(0, uncountedWrites), ...position },
+        time,
+      )
       if (error !== undefined) break
     }
     if (session.isInTransaction) return
@@ -106,12 +112,14 @@ export const noteSqliteWrites =
   (env: Env, runState: ServiceState, inner: Runs | undefined): Runs =>
   running => {
     const ended = inner?.(running)
+    const position = positionInTrace(env)
     const { connection, classified: statement } = running
     const ids = () => idsIn(running.expanded(one => (typeof one === 'number' ? String(one) : literalOf(one))))
     return result => {
       const { rowWrites } = runState
       const error = result.error && (result.isInjected ? 'injected' : sqliteError(result.error.thrown))
-      rowWrites.ran(connection, { statement, ids, error, hasChanged: (result.changes ?? 0) > 0 }, env.now())
+      const hasChanged = (result.changes ?? 0) > 0
+      rowWrites.ran(connection, { statement, ids, error, hasChanged, ...position }, env.now())
       if (!connection.isInTransaction) rowWrites.end(connection, error === undefined, env.now())
       ended?.(result)
     }

@@ -20,7 +20,7 @@ interface Project {
 
 export function recordService(ended: RunRecord, runState: ServiceState, { hide, installed }: Project): ServiceRecord {
   const { writes, errors, groups, fetches, commits, backwardCommits, groupOffsets, rewoundAt } = runState.operationLog
-  const { committed, failed } = runState.rowWrites
+  const { committed, failed, lost } = runState.rowWrites
   const { traffic } = runState
   const rows = runState.rowHistory
   const shown = (point: string): string => withoutSecrets(point, text => withoutObtained(hide(text), runState))
@@ -31,6 +31,7 @@ export function recordService(ended: RunRecord, runState: ServiceState, { hide, 
     errors,
     rowWrites: committed,
     failedStatements: failed,
+    lostRowWrites: lost,
     writePoints: [...runState.sentWrites].map(([point, sink]) => ({ point, shownPoint: shown(point), sink })),
     effects: runState.sideEffects,
     finalState: runState.finalState,

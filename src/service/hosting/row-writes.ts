@@ -4,15 +4,21 @@
  */
 import type { SqlStatement } from '../../base/sql/classify.ts'
 import type { Micros } from '../../base/time.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import {
   type DatabaseError,
   type FailedStatement,
   type PendingWrite,
   plainTable,
   type RowWrite,
+  type TracePosition,
 } from '../record/writes.ts'
 
-export interface RanStatement {
+/** Returns the field that says where the trace shows a statement that runs now. Without a trace there is none. */
+export const positionInTrace = ({ isTraced, lastRow = -1 }: Env, link?: number): { readonly traced?: TracePosition } =>
+  isTraced ? { traced: { row: lastRow, link } } : {}
+
+export interface RanStatement extends Pick<PendingWrite, 'traced'> {
   readonly statement: Pick<SqlStatement, 'verb' | 'writes' | 'reads' | 'savepoint'>
   /** Returns the record ids in the statement's text and values. It is called only if it names a table or fails. */
   ids(): ReadonlySet<number>
@@ -36,6 +42,7 @@ export class RowWrites {
   /** In commit order. */
   readonly committed: RowWrite[] = []
   readonly failed: FailedStatement[] = []
+  readonly lost: RowWrite[] = []
   /** For each table, the times of the queries that named no record's id, such as the polls of an outbox relay. */
   readonly searches = new Map<string, Micros[]>()
   /** When the latest statement ran, including statements that only read. */
@@ -65,7 +72,7 @@ export class RowWrites {
 
   /** Records an SQL statement. Its writes stay pending until `end` is called. */
   ran(connection: object, ran: RanStatement, time: Micros): void {
-    const { statement, ids, error, hasChanged, isEqual = false, uncountedWrites = 0 } = ran
+    const { statement, ids, error, hasChanged, isEqual = false, uncountedWrites = 0, traced } = ran
     this.lastStatementAt = time
     if (error === 'injected') return
     const { verb, savepoint } = statement
@@ -85,7 +92,16 @@ export class RowWrites {
       const isDelete = operations.every(operation => operation === 'delete')
       const isUncounted = tables.slice(0, uncountedWrites).includes(table)
       const overwrites = operations.includes('update')
-      writes.push({ table, ids: ids(), hasChanged, isEqual, isUncounted, overwrites, isDelete })
+      writes.push({
+        table,
+        ids: ids(),
+        hasChanged,
+        isEqual,
+        isUncounted,
+        overwrites,
+        isDelete,
+        ...(traced && { traced }),
+      })
     }
   }
 

@@ -184,8 +184,8 @@ export interface Surroundings {
   gate?(address: Address): MessageGate | undefined
   /** Returns the latency to add to a connection. `target` is the result of `route` for the host name. */
   delaysOf?(name: string, target: Address | undefined): Delays | undefined
-  /** Follows the bytes of a connection to any other host of the simulation, for traces. */
-  followBytes?(address: Address): ByteTap | undefined
+  /** Follows the bytes of a connection to any other host of the simulation, for traces. `link` is its id. */
+  followBytes?(address: Address, link: number): ByteTap | undefined
   /** Follows the bytes of a connection that a server of the service has accepted. */
   followAccepted?(connection: Connection): ByteTap | undefined
   /** Is called when the service starts an HTTP server. Returns a function to call when the server closes. */

@@ -29,6 +29,8 @@ export interface ServiceRecord extends UserRecord {
   /** The writes that the databases have committed, in that order, and the statements that they have refused. */
   readonly rowWrites: readonly RowWrite[]
   readonly failedStatements: readonly FailedStatement[]
+  /** The writes that Redis has run, and then lost in a power failure. They are not among `rowWrites`. */
+  readonly lostRowWrites: readonly RowWrite[]
   /** The kinds of write, if the run has looked for injection points. */
   readonly writePoints: readonly WritePoint[]
   /** The side effects in which ids are looked for. A row that the trial seeded is not among them, but its changes are. */

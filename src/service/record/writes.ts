@@ -1,6 +1,14 @@
 /** Declares the writes of a service to topics, hosts and databases, and those that were refused. */
 import { type Micros, msToUs } from '../../base/time.ts'
 
+/** Where the trace shows a write. Only a traced run has it, and only reports read it. */
+export interface TracePosition {
+  /** The row of a call, or the newest row when the database ran a statement. */
+  readonly row: number
+  /** The id of the network connection on which a statement arrived. */
+  readonly link?: number | undefined
+}
+
 export interface SinkWrite {
   /** The table, topic or endpoint. A statement names its table without schema or file, so compare with `isSameSink`. */
   readonly sink: string
@@ -22,6 +30,7 @@ export interface SinkWrite {
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
   /** Set only for records: how many the batch has. */
   readonly recordCount?: number
+  readonly traced?: TracePosition | undefined
 }
 
 /** An operation that a database, a broker or a host has refused. */
@@ -55,6 +64,7 @@ export interface PendingWrite {
   readonly isDelete?: boolean
   /** The write went to a Redis key that the definition does not list in `results`. */
   readonly isUndeclared?: boolean
+  readonly traced?: TracePosition | undefined
 }
 
 export interface RowWrite extends PendingWrite {

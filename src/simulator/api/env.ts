@@ -65,6 +65,8 @@ export interface Env {
 
   /** Whether the run has a trace. Some observations are made only for it, because they are frequent. */
   readonly isTraced: boolean
+  /** The newest row of the trace. Rows order the events of all machines, whatever their clocks show. */
+  readonly lastRow?: number
 
   /** Monotonic clock of this machine in microseconds; never steps back. */
   now(): Micros

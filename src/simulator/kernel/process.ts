@@ -124,6 +124,10 @@ export class SimProcess implements Env {
     return this.kernel.trace !== undefined
   }
 
+  get lastRow(): number {
+    return this.kernel.lastRow
+  }
+
   get cause(): number {
     return this.kernel.cause
   }

@@ -13,7 +13,7 @@ import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import { runTrial } from '../run-plan.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { coded, unknownResult, withTrialVerdict } from '../../../checkers/verdict.ts'
-import type { RecordedWrite } from '../../../reports/story/service/service-writes.ts'
+import type { RecordedWrite } from '../../../reports/story/service/recorded-writes.ts'
 
 const LOOK_EVERY_MS = 200
 

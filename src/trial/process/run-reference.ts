@@ -17,6 +17,7 @@ import { processPlan } from './process-plan.ts'
 import { commitsRarely } from './experiments/record-waits.ts'
 import { withMovedInput } from '../../plan/service/moved-input.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
+import { recordedWrites } from '../users/recorded-writes.ts'
 import type { TracedReference } from '../running-trial.ts'
 import type { CommandWorkload } from '../../../workloads/kinds.ts'
 import type { ServiceRecord } from '../../service/record/service-record.ts'
@@ -112,7 +113,7 @@ export async function runReference(
   const failure = runner.unknownReason ?? finished.exceededLimit
   return {
     observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure.reason },
-    traced: { plan: planned.plan, history: finished.history, trace },
+    traced: { plan: planned.plan, history: finished.history, trace, writes: recordedWrites(workload, finished) },
     // The clock of a database may be a second behind.
     endedMinutes: Math.floor(Date.now() / MINUTE_MS) - Math.floor((startedAt - 1_000) / MINUTE_MS),
   }

@@ -47,7 +47,7 @@ export async function traceFurtherRuns(
     const trace = new ColumnarTrace()
     const { record: reference } = await run(other, workload, { trace, given })
     if (reference.isDrained && reference.exceededLimit === undefined)
-      references.push({ plan: other, history: reference.history, trace })
+      references.push({ plan: other, history: reference.history, trace, writes: recordedWrites(workload, reference) })
     return reference
   })
   try {

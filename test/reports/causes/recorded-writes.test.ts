@@ -1,42 +1,137 @@
 /** Tests that causes take from the record of a run which writes have taken effect, where the trace cannot show it. */
 import { describe, expect, it } from 'vitest'
-import type { RecordedWrite } from '../../../reports/story/service/service-writes.ts'
+import type { RecordedWrite } from '../../../reports/story/service/recorded-writes.ts'
 import { attemptLog } from '../../../reports/story/service/attempt-log.ts'
-import { A, B, crash, delivered, explain, ID, observe, read, runOf, sql, type Step } from './cause-traces.ts'
+import {
+  A,
+  B,
+  crash,
+  delivered,
+  explain,
+  ID,
+  missing,
+  observe,
+  read,
+  request,
+  runOf,
+  SECOND,
+  send,
+  sql,
+  type Step,
+} from './cause-traces.ts'
 
 const ids = new Set([ID])
 
-function causesOf(place: string, steps: readonly Step[], writes: readonly RecordedWrite[]): string[] {
-  const finding = { anomaly: 'handled-twice', evidence: { id: ID, place, copies: 2 } }
+/** A step that is run with the record, to which it may add writes. */
+type RecordingStep = (...all: [...Parameters<Step>, writes: RecordedWrite[]]) => unknown
+type Statement = Extract<RecordedWrite, { kind: 'statement' }>
+
+function recording(steps: readonly RecordingStep[], writes: RecordedWrite[] = []) {
+  return {
+    writes,
+    steps: steps.map(
+      (step): Step =>
+        (trace, time) =>
+          step(trace, time, writes),
+    ),
+  }
+}
+
+function codesOf(finding: Parameters<typeof explain>[0], given: readonly RecordingStep[], drained?: RecordedWrite[]) {
+  const { steps, writes } = recording(given, drained)
   return explain(finding, steps, { writes }).causes.map(({ code }) => code)
 }
 
-/** The two attempts begin at 30 ms and at 70 ms. */
-const twice = (first: Step, second: Step): Step[] => [...delivered, first, ...crash, read(0, B), second]
+const causesOf = (place: string, steps: readonly RecordingStep[], drained?: RecordedWrite[]) =>
+  codesOf({ anomaly: 'handled-twice', evidence: { id: ID, place, copies: 2 } }, steps, drained)
+
+function attemptsOf(given: readonly RecordingStep[]) {
+  const { steps, writes } = recording(given)
+  return attemptLog({ ...runOf(steps), writes }).attempts
+}
+
+/** The database runs a statement now. */
+const ran =
+  (more: Partial<Statement> = {}): RecordingStep =>
+  ({ trace }, _time, writes) =>
+    writes.push({ kind: 'statement', ids, sink: 'table bills', fate: 'kept', row: trace.length - 1, ...more })
+/** The host accepts the latest call. */
+const accepted: RecordingStep = ({ trace }, _time, writes) => writes.push({ kind: 'call', ids, row: trace.length - 1 })
+const twice = (first: RecordingStep[], second: RecordingStep[]) => [
+  ...delivered,
+  ...first,
+  ...crash,
+  read(0, B),
+  ...second,
+]
+const INSERT = `INSERT INTO bills VALUES (${ID})`
 
 describe('a statement without a response', () => {
-  const INSERT = `INSERT INTO bills VALUES (${ID})`
-  const steps = twice(sql(INSERT, null), sql(INSERT, 'INSERT 0 1', B))
-  const committed = (time: number): RecordedWrite => ({ kind: 'statement', ids, sink: 'table bills', time })
+  const again = [sql(INSERT, 'INSERT 0 1', B), ran()]
 
-  it('is the first of two writes if the database has committed it', () => {
-    expect(causesOf('table bills', steps, [committed(30_500), committed(70_500)])).toEqual(['never-commits'])
+  it('is the first of two writes only if the database has committed it', () => {
+    expect(causesOf('table bills', twice([sql(INSERT, null), ran()], again))).toEqual(['never-commits'])
+    expect(causesOf('table bills', twice([sql(INSERT, null)], [...again, ran()]))).toEqual([])
   })
 
-  it('does not take the commits of a confirmed statement', () => {
-    expect(causesOf('table bills', steps, [committed(70_500), committed(70_500)])).toEqual([])
+  it('is said to have taken effect before its retry only if the record has it', () => {
+    const retry = [sql(INSERT, 'INSERT 0 1'), ran()]
+    expect(causesOf('table bills', [...delivered, sql(INSERT, null), ran(), ...retry])).toEqual(['retried-write'])
+    expect(causesOf('table bills', twice([sql(INSERT, null), ...retry], again))).toEqual(['never-commits'])
   })
 
-  it('has made a write that was committed after the response to its repetition', () => {
-    expect(causesOf('table bills', steps, [committed(70_500), committed(90_000)])).toEqual(['never-commits'])
+  it('is counted by the record if it has no id', () => {
+    const add = (result: string | null, host = A) => sql('UPDATE totals SET n = n + 5 WHERE account = 7', result, host)
+    const added = ran({ sink: 'table totals', ids: new Set() })
+    const evidence = {
+      place: 'table totals',
+      difference: 'changed',
+      drift: 'surplus',
+      row: { account: '7' },
+      values: [{ column: 'n', expected: '5', actual: '10' }],
+      writers: [{ id: ID, deliveries: 2 }],
+      diff: [],
+    }
+    const codesAfter = (...first: RecordingStep[]) =>
+      codesOf({ anomaly: 'wrong-state', evidence }, twice(first, [add('UPDATE 1', B), added]))
+    expect([codesAfter(add(null), added), codesAfter(add(null))]).toEqual([['applied-twice'], []])
   })
 
-  it('is not said to have taken effect if the confirmed statements explain all commits', () => {
-    const retried = [...delivered, sql(INSERT, null), sql(INSERT, 'INSERT 0 1')]
-    expect(causesOf('table bills', retried, [30_500, 40_500].map(committed))).toEqual(['retried-write'])
-    const again = [...retried, ...crash, read(0, B), sql(INSERT, 'INSERT 0 1', B)]
-    expect(causesOf('table bills', again, [40_500, 80_500].map(committed))).toEqual(['never-commits'])
+  it('is the first half of a request if the database has committed it', () => {
+    const steps = [request(ID), sql(INSERT, null), ran(), ...crash]
+    expect(codesOf(missing('topic mails'), steps)).toEqual(['dual-write'])
   })
+})
+
+describe('statements that are in progress together', () => {
+  const sent = (id: number, link: number): Step =>
+    observe({ kind: 'service-queried', id, connection: link, link, sql: 'UPDATE bills SET n = n + 1', source: null })
+  const confirmed = (id: number): Step =>
+    observe({ kind: 'service-query-ended', id, result: 'UPDATE 1', error: null, isOpen: false, source: null })
+  const effectsOf = (...steps: RecordingStep[]) => attemptsOf(steps).map(({ effect }) => effect)
+
+  it('are told apart by their connections', () => {
+    expect(effectsOf(sent(1, 1), sent(2, 2), ran({ link: 1 }))).toEqual(['unknown', 'none'])
+    expect(effectsOf(sent(1, 1), sent(2, 2), ran({ link: 2 }))).toEqual(['none', 'unknown'])
+  })
+
+  it('run in their order on one connection', () => {
+    const steps = [sent(1, 1), sent(2, 1), sent(3, 1), ran({ link: 1, fate: 'unchanged' }), ran({ link: 1 })]
+    expect(effectsOf(...steps)).toEqual(['none', 'unknown', 'none'])
+  })
+
+  it('have no effect if they are confirmed, but not committed', () => {
+    expect(effectsOf(sent(1, 1), ran({ link: 1 }), confirmed(1), sent(2, 1), confirmed(2))).toEqual(['done', 'none'])
+  })
+})
+
+it('attributes a write to the inputs that the verdict has found', () => {
+  const both = [send(0, { id: ID }), send(1, { id: SECOND }), read(1), sql('UPDATE bills SET n = n + 1', 'UPDATE 1')]
+  const inputsWith = (origin: Statement['origin']) =>
+    attemptsOf([...both, ran({ origin })])[0]!.deliveries.map(({ input }) => Number(input.id))
+  expect(inputsWith(undefined)).toEqual([ID, SECOND])
+  expect(inputsWith({ by: 'id', inputs: [SECOND] })).toEqual([SECOND])
+  expect(inputsWith({ by: 'nothing', inputs: [] })).toEqual([])
 })
 
 describe('a call that a fault has hit', () => {
@@ -46,17 +141,15 @@ describe('a call that a fault has hit', () => {
     observe({ kind: 'service-called', method: 'POST', url, body: `${ID}`, status, source: null }, host)
   const hit = (error: 'no-response' | 'reset-after'): Step =>
     observe({ kind: 'dependency-failed', client: A, operation: 'call', subject: sink, ids: [ID], error })
-  const accepted = (host: string, time: number): RecordedWrite => ({ kind: 'call', ids, process: `${host} 0`, time })
-  const again = [...crash, read(0, B), call(200, B)]
+  const again = [call(200, B), accepted]
 
   it('is not said to have taken effect if it has not arrived', () => {
-    const steps = [...delivered, hit('no-response'), call(null), call(200), ...again]
-    expect(causesOf(sink, steps, [accepted(A, 50_000), accepted(B, 90_000)])).toEqual(['never-commits'])
+    const first = [hit('no-response'), call(null), call(200), accepted]
+    expect(causesOf(sink, twice(first, again))).toEqual(['never-commits'])
   })
 
-  it('counts if its host has accepted it, although the clock of the record has drifted', () => {
-    const steps = [...delivered, hit('reset-after'), call(200), ...again]
-    expect(causesOf(sink, steps, [accepted(A, 40_400), accepted(B, 80_800)])).toEqual(['never-commits'])
+  it('counts if its host has accepted it', () => {
+    expect(causesOf(sink, twice([hit('reset-after'), call(200), accepted], again))).toEqual(['never-commits'])
   })
 })
 
@@ -80,7 +173,7 @@ it('finds the sends whose id only the record shows', () => {
     (host: string, offset: number): Step =>
     (trace, time) =>
       trace.bill(time, host, offset, 'binary').confirm(time + 2_000, host, offset)
-  const steps = twice(bill(A, 0), bill(B, 1))
+  const steps = twice([bill(A, 0)], [bill(B, 1)])
   const drained = (offset: number): RecordedWrite => ({ kind: 'send', ids, partition: 'bills-0', offset })
   expect(causesOf('topic bills', steps, [0, 1].map(drained))).toEqual(['never-commits'])
   expect(causesOf('topic bills', steps, [0, 2].map(drained))).toEqual([])
@@ -88,9 +181,7 @@ it('finds the sends whose id only the record shows', () => {
 
 it('finds the calls whose id only the record shows', () => {
   const call = { kind: 'service-called', method: 'POST', url: 'https://bank/pay', body: 'gzip', source: null } as const
-  const steps = twice(observe(call), observe(call, B))
-  const accepted = (host: string, time: number): RecordedWrite => ({ kind: 'call', ids, process: `${host} 0`, time })
   const sink = 'POST https://bank/pay'
-  expect(causesOf(sink, steps, [accepted(A, 30_000), accepted(B, 70_000)])).toEqual(['never-commits'])
-  expect(causesOf(sink, steps, [accepted(A, 30_000), accepted(A, 70_000)])).toEqual([])
+  expect(causesOf(sink, twice([observe(call), accepted], [observe(call, B), accepted]))).toEqual(['never-commits'])
+  expect(causesOf(sink, twice([observe(call), accepted], [observe(call, B)]))).toEqual([])
 })

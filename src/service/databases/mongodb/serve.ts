@@ -207,12 +207,13 @@ export class MongodbProcess {
         hasChanged: hasChanged(response),
         isEqual: isEqualUpdate(command, response),
         overwrites: command['update'] !== undefined,
+        ...client.position(),
       })
     }
     const isCommit = command['commitTransaction'] !== undefined && errorOf(response) === undefined
     const durable = isCommit ? (before?.writes ?? []) : isInTransaction(command) ? [] : writes
     this.machine.rowWrites.commit(durable, this.machine.env.now())
-    if (kind !== 'status') this.noteOutcome(command, text, errorOf(response), before?.writes ?? [])
+    if (kind !== 'status') this.noteOutcome(client, command, text, errorOf(response), before?.writes ?? [])
     const hasWritten = durable.some(write => write.hasChanged)
     if (hasWritten) {
       client.changed(storedIds(durable))
@@ -225,6 +226,7 @@ export class MongodbProcess {
 
   /** Reports errors, searches and pipeline writes. `pending` has the writes of the command's transaction. */
   private noteOutcome(
+    client: StoreClient,
     command: Document,
     text: string,
     error: Document | undefined,
@@ -239,7 +241,10 @@ export class MongodbProcess {
       if ('commitTransaction' in command) rowWrites.failCommit(pending, refusal, time)
       else rowWrites.fail(tables, idsIn(text), refusal, time)
     } else if (isWritingPipeline(command))
-      rowWrites.commit([{ table: '', ids: idsIn(text), hasChanged: true, overwrites: true }], time)
+      rowWrites.commit(
+        [{ table: '', ids: idsIn(text), hasChanged: true, overwrites: true, ...client.position() }],
+        time,
+      )
     else if (('find' in command || 'findAndModify' in command) && idsIn(text).size === 0)
       rowWrites.search(tableIn(command), time)
   }

@@ -240,7 +240,8 @@ export class SessionStatements {
     const refusal = error && { ...error, code: String(error.code), isConflict: DUPLICATE_KEY.has(error.code) }
     const ran = { statement, ids: () => idsIn(text), error: refusal, hasChanged: hasChanged || verb === 'TRUNCATE' }
     // Empty `code` means that the statement was only prepared.
-    if (code !== '' || error !== undefined) rowWrites.ran(this, { ...ran, isEqual: response.hasMatched }, env.now())
+    if (code !== '' || error !== undefined)
+      rowWrites.ran(this, { ...ran, isEqual: response.hasMatched, ...client.position() }, env.now())
     if (code === '') return false
     const wasInTransaction = this.isInTransaction
     this.status = response.status ?? connection.ask(command(COMMAND.ping))[0]!.status!

@@ -25,11 +25,12 @@ export class EverySecond {
   }
 
   /** Goes back to the snapshot if the disk has lost part of the log. Call it when Redis starts. */
-  recover({ env, rowWrites: { committed } }: StoreMachine): void {
+  recover({ env, rowWrites: { committed, lost } }: StoreMachine): void {
     const log = env.disk.open(LOG)
     if (log.size < this.writes && this.synced !== undefined) {
       this.keyspace.restore(this.synced)
-      committed.push(...committed.splice(this.syncedRows).filter(({ table }) => !table.startsWith('key ')))
+      for (const write of committed.splice(this.syncedRows))
+        (write.table.startsWith('key ') ? lost : committed).push(write)
     }
     log.truncate((this.writes = 0))
     for (const path of [LOG, FOLDER, '']) (env.disk as FileSystem).syncNow(path)

@@ -245,14 +245,21 @@ export class RedisSession implements StoreSession {
       redis.log?.wrote(redis.machine)
       client.committed()
       if (isLease) redis.machine.env.observe({ kind: 'database-commit', phase: 'leased', client: client.peer })
-      const done = writes.filter(call => !refused.includes(call)).map(call => redis.keyspace.wrote(call))
+      const done = writes
+        .filter(call => !refused.includes(call))
+        .map(call => ({ ...redis.keyspace.wrote(call), ...client.position() }))
       redis.machine.rowWrites.commit(done, redis.machine.env.now())
       client.changed(done.flatMap(({ ids, isUndeclared }) => (isUndeclared ? [] : [...ids])))
     } else if (mayWrite) {
       const equal = calls.filter(
         call => ADDS_MEMBER.test(call[0]!) && !/^[nx]x$/i.test(call[2] ?? '') && !refused.includes(call),
       )
-      const done = equal.map(call => ({ ...redis.keyspace.writeOf(call), hasChanged: false, isEqual: true }))
+      const done = equal.map(call => ({
+        ...redis.keyspace.writeOf(call),
+        hasChanged: false,
+        isEqual: true,
+        ...client.position(),
+      }))
       redis.machine.rowWrites.commit(done, redis.machine.env.now())
     }
     if (reply === undefined) return

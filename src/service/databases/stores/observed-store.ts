@@ -19,13 +19,15 @@ export interface StatementObserver {
   line(): OfLine
   /** Returns a new id for a statement or connection of the process. */
   number(): number
+  /** The id of the network connection. */
+  readonly link?: number
   readonly onEnd: ((statement: EndedStatement) => void) | undefined
 }
 
 /** `guarded` catches errors of the decoder, so that they never reach the service. */
 export function observeStore(
   follow: (begin: BeginStatement) => Transcript,
-  { env, line, number, onEnd }: StatementObserver,
+  { env, line, number, onEnd, link }: StatementObserver,
   guarded: (work: () => void) => void,
 ): ByteTap {
   const own = number()
@@ -37,7 +39,16 @@ export function observeStore(
     // MySQL is the only store with SQL.
     const classified = place === undefined ? { access: accessOf(text, 'mysql') } : placed
     const uncut = uncutField(text, MAX_TEXT)
-    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, ...at, ...classified, ...uncut })
+    env.cause = env.observe({
+      kind: 'service-queried',
+      id,
+      connection,
+      ...(link !== undefined && { link }),
+      sql,
+      ...at,
+      ...classified,
+      ...uncut,
+    })
     return ({ result, rows, error, isOpen = false, isUnchanged = false }) => {
       const fields = error && new Map(Object.entries({ C: error.code, M: error.message }))
       onEnd?.({ sql: text, rows, error: fields, ...placed, isClaim })

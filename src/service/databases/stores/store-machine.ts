@@ -7,7 +7,7 @@ import { TrialError } from '../../../base/trial-error.ts'
 import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { DependencyOperation, StoreErrorName } from '../../../simulator/api/injected-errors.ts'
 import { type Chunk, chunkFrame, type Connection } from '../../../simulator/api/network.ts'
-import type { RowWrites } from '../../hosting/row-writes.ts'
+import { positionInTrace, type RowWrites } from '../../hosting/row-writes.ts'
 import { type StoreName, STORES } from '../../definition/stores.ts'
 import { idsIn } from '../../side-effects.ts'
 import { Framer, type SizeOf } from './framer.ts'
@@ -127,6 +127,11 @@ export class StoreClient {
       })
     this.session = accept(this)
     if (this.isClosed) this.session.closed()
+  }
+
+  /** Says where the trace shows the statement that runs now. */
+  position(): ReturnType<typeof positionInTrace> {
+    return positionInTrace(this.machine.env, this.connection.id)
   }
 
   /** Responses leave a little later, and in order. */

@@ -167,8 +167,8 @@ export class CommandProcess implements ServiceProcess {
       surroundings.wrote(`No program of the trial speaks ${title}. Add \`${host}: true\` to the definition.`)
       return void real?.end(id)
     }
-    const tap = surroundings.followBytes?.({ host, port })
     const connection = surroundings.env.network.connect(host, port)
+    const tap = surroundings.followBytes?.({ host, port }, connection.id)
     const early: Uint8Array[] = []
     const push = (bytes: Uint8Array): void => {
       const send = (): void => connection.send(chunkFrame(bytes))

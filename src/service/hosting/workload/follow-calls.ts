@@ -147,7 +147,7 @@ function noteCalls({ env, runState }: Context, program: string, traffic: Service
       return env.observe({ kind: 'service-awaits-call', method, url, body: shortened(body, MAX_BODY), ...line })
     const isAccepted = accepts(status, details)
     runState.serviceCalls.push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
-    if (env.isTraced) observeCall({ env, runState }, request, status, details)
+    const position = env.isTraced && { traced: { row: observeCall({ env, runState }, request, status, details) } }
     const effect = effectOf(request, sinks)
     if (
       effect === 'read' &&
@@ -158,7 +158,7 @@ function noteCalls({ env, runState }: Context, program: string, traffic: Service
     )
       runState.unlistedReads.push(sideEffectOfCall(request).sink)
     if (effect !== 'write' || status === null) return
-    const trace = { ...sideEffectOfCall(request), time: traffic.now(), process: processOf(env) }
+    const trace = { ...sideEffectOfCall(request), time: traffic.now(), process: processOf(env), ...position }
     const operation = { sink: trace.sink, ids: idsIn(trace.text), time: trace.time }
     const { writes, errors } = runState.operationLog
     // A redirect is followed, and the next call shows the outcome.
@@ -170,19 +170,20 @@ function noteCalls({ env, runState }: Context, program: string, traffic: Service
         isConflict: !isRefused && status === (method === 'DELETE' ? NOT_FOUND : CONFLICT),
       })
     if (!isAccepted) return
-    writes.push({ ...operation, hasChanged: true })
+    writes.push({ ...operation, hasChanged: true, ...position })
     runState.sideEffects.push(isInternal ? { ...trace, isInternal } : trace)
     // The work of the program that has got the call may still be to come.
     if (!isInternal) traffic.lateWork?.left(trace.sink, operation.ids)
   }
 }
 
+/** Returns the row of the call in the trace. */
 function observeCall(
   { env, runState }: Context,
   request: HttpRequest,
   status: number | null,
   details: CallDetails,
-): void {
+): number {
   const { response, isRefused, line = NO_LINE } = details
   const { method, url, bytes } = request
   const body = bytes === undefined ? request.body : runState.feeds!.shownBytes(bytes)
@@ -190,7 +191,7 @@ function observeCall(
   const shown = { headers, body: shortened(body, MAX_BODY), ...(response !== undefined && { response }) }
   const despiteStatus = isRefused === true && accepts(status) && { isRefused }
   const uncut = uncutField(body, MAX_BODY)
-  env.observe({ kind: 'service-called', method, url, ...shown, ...uncut, status, ...despiteStatus, ...line })
+  return env.observe({ kind: 'service-called', method, url, ...shown, ...uncut, status, ...despiteStatus, ...line })
 }
 
 function fateOf({ env, runState }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {

@@ -70,15 +70,16 @@ export function observeService(
       if (probe !== undefined) tap.subscribe(undefined, noteProduced(probe, topicOf))
       return requested === undefined ? tap : tap.subscribe(undefined, noteTopics(requested, topicOf))
     },
-    followBytes({ host, port }: Address): ByteTap | undefined {
+    followBytes({ host, port }: Address, link: number): ByteTap | undefined {
       if (!env.isTraced && watch === undefined) return undefined
       const own = {
         env,
         line: () => (env.isTraced ? line() : NO_LINE),
         number: () => ++statements,
         onEnd: watch && ended,
+        link,
       }
-      if (port === POSTGRES_PORT) return new ObservedStatements(env, own.line, own.number, own.onEnd)
+      if (port === POSTGRES_PORT) return new ObservedStatements(env, own.line, own.number, own.onEnd, link)
       return runState.stores.get(host)?.follow(own)
     },
     followSqlite: () => (env.isTraced ? observeSqlite(env, line, () => ++statements) : probe && probeSqlite(probe)),

@@ -154,7 +154,7 @@ export function* runService(runtime: ServiceRuntime, context: HostContext, progr
           : undefined,
       delaysOf: (name, target) => addedLatency(context, traffic, { name, target }, program.latencyBoundMs),
       gate: address => program.points?.gate(address),
-      followBytes: address => withStatements(observed.followBytes(address), address, traffic),
+      followBytes: (address, link) => withStatements(observed.followBytes(address, link), address, traffic),
       followSqlite: sqliteFollower(context, program, traffic, observed),
       wrote: line => {
         activity.writes(env.node, line, program.root, env.now())

@@ -100,14 +100,19 @@ function timersIn({ steps, intervals }: SerialRun, evidence: Evidence): TimerEvi
   return { suspected, isProven: (_sink, id) => notWriting.has(id) }
 }
 
+/** Attributes each write to steps. Reports read this answer too. The parameters are those of `stepWrites`. */
+export function attributeWrites(run: SerialRun, writes: readonly SinkWrite[], known?: TimerEvidence<number>) {
+  const evidence = evidenceOf(run, writes)
+  const timers = known ?? timersIn(run, evidence)
+  return { timers, origins: evidence.map(one => ({ write: one.write, ...originOf(one, timers) })) }
+}
+
 /**
  * @param writes those of the run that matter to the caller, in the order of their times
  * @param known the timers, if control runs have shown them
  */
 export function stepWrites(run: SerialRun, writes: readonly SinkWrite[], known?: TimerEvidence<number>): StepWrites {
-  const evidence = evidenceOf(run, writes)
-  const timers = known ?? timersIn(run, evidence)
-  const origins = evidence.map(one => ({ write: one.write, ...originOf(one, timers) }))
+  const { timers, origins } = attributeWrites(run, writes, known)
   const ofStep = groupBy(
     [...origins.filter(({ by }) => by === 'id'), ...origins.filter(({ by }) => by !== 'id')].flatMap(
       ({ write, inputs }) => inputs.map(id => ({ id, write })),

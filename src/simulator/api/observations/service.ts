@@ -161,6 +161,8 @@ export type ServiceObservation =
       readonly id: number
       /** Number of the connection in its process: transactions belong to connections. */
       readonly connection: number
+      /** The id of the network connection, which the server knows too. SQLite has none. */
+      readonly link?: number
       /** With the values of its parameters. */
       readonly sql: string
       /** More of the statement, if `sql` is cut off. */

@@ -40,7 +40,7 @@ export function openPipe(incarnation: Incarnation, { host, port }: Address, end:
   // The tap (observer) of a broker connection injects errors, so the gate must see a request before the tap does.
   const behindTap = tap === undefined ? gate : gate && { response: gate.response }
   const connection = behindTap === undefined ? direct : new FailingConnection(env, direct, behindTap)
-  if (tap === undefined) return new ChunkPipe(connection, end, surroundings.followBytes?.({ host, port }))
+  if (tap === undefined) return new ChunkPipe(connection, end, surroundings.followBytes?.({ host, port }, direct.id))
   const gateway = new GatewayConnection({
     connect: () => ({ connection, tap }),
     addressOf: () => undefined,
