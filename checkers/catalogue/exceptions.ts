@@ -36,7 +36,7 @@ export const EXCEPTIONS = {
   'dead-letter': {
     evidence: 'A sink with the role `dead-letter` has the id, or the entity and values of a step without an id.',
     limit:
-      '`filtered` names the step if it is a dead letter without faults too. The service must recover after the faults.',
+      '`deadLettered` or `filtered` names the step if it is a dead letter without faults too. The service must recover after the faults.',
     beyond:
       'unknown; `limits.partialDeadLetters` and `limits.lastingRefusals`; `no-progress`. One that needs a fault is the risk `deadLetters`',
   },

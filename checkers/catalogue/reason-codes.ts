@@ -46,7 +46,11 @@ export const REASON_CODES = {
   ],
   'dead-lettered': [
     'The service dead-letters records, even without faults.',
-    'Correct the service or `feeds[].value`. Name intended dead letters in `filtered` of their feed.',
+    'Correct the service or `feeds[].value`. Name intended dead letters in `deadLettered` of their feed.',
+  ],
+  'missing-dead-letter': [
+    'A record that `deadLettered` names is dropped or accepted.',
+    'Correct the service, or give its dead-letter sink that role.',
   ],
   'unwritten-result': [
     'A listed result is never written, even without faults.',

@@ -18,7 +18,7 @@ import {
 export const SAMPLES_EXAMPLE = "samples: { file: './orders.jsonl', ids: ['value.orderId'] }"
 export const SCHEMA_HINT =
   "give a file, './trip.avsc', or options: { file: './trips.proto', message: 'Trip', registry: false }"
-export const FILTER_EXAMPLE = "filtered: ({ value }) => value.type === 'ping'"
+export const SELECTOR_EXAMPLE = "({ value }) => value.type === 'ping'"
 
 const schemaOptions = fields(
   {},
@@ -55,6 +55,12 @@ const OF_INPUTS = {
 const OF_TOPICS = { ...TOPIC_SETTINGS, schema: topicSchema, keySchema: topicSchema }
 export const writtenTopic = fields(TOPIC_NAME, OF_TOPICS, "an object, such as { name: 'bills' }")
 
+const selector = (field: string, kind: string) =>
+  z.custom(
+    value => typeof value === 'function' || Array.isArray(value),
+    `name the ${kind} records by their samples, as in ${field}: [2, 5], or as in ${field}: ${SELECTOR_EXAMPLE}`,
+  )
+
 export const fedTopic = fields(
   TOPIC_NAME,
   {
@@ -62,10 +68,8 @@ export const fedTopic = fields(
     ...OF_INPUTS,
     value: checkedByUse,
     key: checkedByUse,
-    filtered: z.custom(
-      value => typeof value === 'function' || Array.isArray(value),
-      `name the ignored records by their samples, as in filtered: [2, 5], or as in ${FILTER_EXAMPLE}`,
-    ),
+    filtered: selector('filtered', 'ignored'),
+    deadLettered: selector('deadLettered', 'rejected'),
   },
   "an object, such as { name: 'orders', partitions: 3 }",
 )

@@ -134,7 +134,7 @@ export interface ObservedRecord {
   readonly changed?: readonly string[]
   /** No record of its sample has led to a write or an error. */
   readonly isIgnored?: boolean
-  /** It was ignored, and its feed allows that. */
+  /** It was ignored or dead-lettered, and its feed allows that. */
   readonly isFiltered?: boolean
 }
 

@@ -4,10 +4,12 @@
  */
 import { groupBy } from '../base/group-by.ts'
 import type { ResolvedService } from '../service/definition/resolved-service.ts'
+import { selectionOf } from '../service/definition/feeds/filtered.ts'
 import { loadedSamplesOf } from '../service/definition/feeds/samples/sampled-input.ts'
 import { byStep, type RunObservation } from '../service/verdict/observation/observation.ts'
 import { stepWrites } from '../service/verdict/observation/step-writes.ts'
 import type { ObservedRecord } from './draft.ts'
+import { isDeadLettered } from './progress.ts'
 
 export function withSampleWork(
   records: readonly ObservedRecord[],
@@ -38,10 +40,13 @@ export function withSampleWork(
       const isQuiet = sent.every(({ id }) => errors.every(byId => byId.get(id)?.length === 0))
       const isIgnored = isQuiet && !run.isStuck && !hasIds && writes.length === 0
       for (const record of same) {
-        const { entity, follows } = steps.get(record.id)!
+        const step = steps.get(record.id)!
+        const { entity, follows } = step
+        // The run was observed with bare feeds, so its steps do not know what `deadLettered` names.
+        const needsDeadLetter = feed.deadLettered && selectionOf(feed, { ...step, sample }).needsDeadLetter
         const needsNoId = entity !== undefined || (keepsIds && !hasIds)
         const changed = needsNoId ? [...new Set(writes.map(({ sink }) => sink))] : []
-        const isFiltered = isIgnored && feed.filtered !== undefined
+        const isFiltered = needsDeadLetter ? isDeadLettered(record) : isIgnored && feed.filtered !== undefined
         found.set(record.id, { ...record, sample, entity, follows, changed, isIgnored, isFiltered })
       }
     }

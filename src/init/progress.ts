@@ -19,6 +19,9 @@ export function hasSideEffects({ topic, sideEffects, changed = [] }: ObservedRec
   return (sideEffects.length > 0 ? sideEffects.map(({ sink }) => sink) : changed).some(sink => !isFailure(sink))
 }
 
+export const isDeadLettered = ({ sideEffects }: ObservedRecord): boolean =>
+  sideEffects.some(({ sink }) => sink.startsWith('topic ') && namesDeadLetters(sink))
+
 /** Returns the topics and HTTP routes for which every record or request had a side effect, or was filtered. */
 export function workingTopics({ records, process }: Observed): readonly string[] {
   const failed = new Set(records.flatMap(record => (hasSideEffects(record) || record.isFiltered ? [] : record.topic)))

@@ -37,6 +37,7 @@ export const undecidedIn = (config: string): readonly (ProposedLine & { readonly
 const EXCUSES: Readonly<Record<string, Omit<ProposedLine, 'code'>>> = {
   checked: { saw: 'some or all records of {input} had no result', hides: 'every loss of these records' },
   filtered: { saw: 'some samples of {input} had no result', hides: 'that the service drops them' },
+  deadLettered: { saw: 'some samples of {input} were dead-lettered', hides: 'that the service rejects valid input' },
   times: {
     saw: 'each input of {input} had several side effects in one sink',
     hides: 'work that is always repeated there',

@@ -106,6 +106,30 @@ for (const [behaviour, handler, line, tier] of [
     expect(run.code, run.stdout).toBe(0)
   })
 
+it('proposes a sample that is dead-lettered, and gives no pass once it is dropped', LONG, async () => {
+  const main = (reject: string, size = 'large'): string =>
+    program({
+      before: 'const producer = kafka.producer(); await producer.connect()',
+      handler: `if (record.size === '${size}' || record.size === 'huge') { ${reject} } else ${post('print')}`,
+    })
+  const send = "await producer.send({ topic: 'parcels-dlq', messages: [{ value: message.value }] })"
+  const cwd = project('', { 'main.js': main(send, 'huge'), 'a.jsonl': `${SAMPLES}\n{ "id": "p-19", "size": "huge" }` })
+  const init = await trial(cwd, 'init', '--record', 'parcels=a.jsonl')
+  expect([init.code, proposedIn(cwd)], init.stdout).toEqual([2, ['deadLettered: [3]']])
+  expect(init.stdout).toContain('it passes with the lines')
+  withAcceptedLines(cwd, init)
+  for (const [source, code, reason] of [
+    [main('', 'huge'), 1, 'should have a dead letter'],
+    [main(send), 2, 'deadLettered: [2, 3]'],
+  ] as const) {
+    writeFileSync(join(cwd, 'main.js'), source)
+    const run = await trial(cwd, ...CALM, '--no-report')
+    expect([run.code, run.stdout + run.stderr]).toEqual([code, expect.stringContaining(reason)])
+    // Other records get through with the same response and the same `ids`.
+    expect(run.stdout + run.stderr).not.toMatch(/FIELD|`ids`/)
+  }
+})
+
 it('proposes the samples that a real process drops', NIGHTLY, async () => {
   const handler = `if (record.size === 'small') ${post('print')}`
   const cwd = project('', { 'main.js': program({ handler, brokers: "process.env.KAFKA_BROKERS.split(',')" }) })

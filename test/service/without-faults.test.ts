@@ -30,8 +30,8 @@ const unknown = (line: string) => ({ code: 2, text: expect.stringContaining(line
 it('a typo turns every refund into a dead letter', async () => {
   const refunds = (more: string) => `entry: './refunds.mjs', sinks: { 'topic payments-dlq': { role: 'dead-letter' } },
     feeds: [{ name: 'payments', value: id => ({ id, type: id % 2 ? 'refund' : 'payment', amount: { cents: 1 } }), ${more} }]`
-  expect(await run(refunds(''))).toEqual(unknown('`filtered: ({ value }) => …`'))
-  expect(await run(refunds("filtered: ({ value }) => value.type === 'refund'"))).toMatchObject({ code: 0 })
+  expect(await run(refunds(''))).toEqual(unknown('`deadLettered: ({ value }) => …`'))
+  expect(await run(refunds("deadLettered: ({ value }) => value.type === 'refund'"))).toMatchObject({ code: 0 })
 })
 
 it('a listed endpoint is never called', async () => {

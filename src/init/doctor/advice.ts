@@ -15,7 +15,7 @@ import { isServed, protocolOf } from '../learners/connections-learner.ts'
 import { missingName, missingNameIn } from '../learners/database-errors.ts'
 import { seededTablesOf } from '../learners/seeds-learner.ts'
 import { absentSystems } from '../obstacles.ts'
-import { hasSideEffects, unusedTopics, workingTopics } from '../progress.ts'
+import { hasSideEffects, isDeadLettered, unusedTopics, workingTopics } from '../progress.ts'
 import { readJson } from '../project/project.ts'
 import { FeedCode, seedCode } from '../records/feed-code.ts'
 import { NO_HINTS } from '../records/hints.ts'
@@ -26,6 +26,7 @@ import { isExampleFile } from '../../base/secrets/env-file.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
 import { SOURCE } from '../../service/hosting/project-files.ts'
 import { idsIn } from '../../service/side-effects.ts'
+import { errorsOfEveryRecord } from './remarks.ts'
 import { envFilesOf, type ServiceVariable, startFolder } from './variables.ts'
 import { isMissingIndex } from '../learners/error-codes.ts'
 import { loadedSamplesOf } from '../../service/definition/feeds/samples/sampled-input.ts'
@@ -304,8 +305,27 @@ function rows(symptoms: Symptoms): readonly Advice[] {
   return ofSetup
 }
 
+/** If some input of a topic or route gets through, the way in which the trial makes or answers it is not at fault. */
+const hasNoResult = ({ records }: Observed, source: string): boolean =>
+  !records.some(one => one.topic === source && hasSideEffects(one))
+
+/** Whether some work has failed that may have needed the response to a call. */
+function mayLackResponse(observed: Observed): boolean {
+  const { records, ends, isStuck, failedStatements } = observed
+  const { topics, routes } = inputsOf(observed)
+  const working = workingTopics(observed)
+  return (
+    topics.some(topic => hasNoResult(observed, topic)) ||
+    routes.some(route => !working.includes(route)) ||
+    isStuck ||
+    ends.length + failedStatements.length + errorsOfEveryRecord(observed).length > 0 ||
+    records.some(one => isDeadLettered(one) && hasSideEffects(one))
+  )
+}
+
 /** Suggests `responses`: stubs of external hosts respond with `{}`, but a handler may need a field of the response. */
 function responses({ observed }: Symptoms): readonly Advice[] {
+  if (!mayLackResponse(observed)) return []
   const given = Object.keys(observed.service.definition.responses ?? {}).join()
   const hosts = [...new Set(observed.calls.map(({ url }) => new URL(url).host))].filter(host => !given.includes(host))
   const line = `responses: { ${hosts.map(host => `${quoted(host)}: { FIELD: 'VALUE' }`).join(', ')} },`
@@ -315,7 +335,7 @@ function responses({ observed }: Symptoms): readonly Advice[] {
 function input({ observed }: Symptoms): readonly Advice[] {
   const { feeds } = observed.service.definition
   const working = workingTopics(observed)
-  const topic = inputsOf(observed).topics.find(one => !working.includes(one))
+  const topic = inputsOf(observed).topics.find(one => !working.includes(one) && hasNoResult(observed, one))
   const { route, response } =
     [...observed.runState.sentRequests.values()].find(one => !working.includes(one.route)) ?? {}
   if (topic === undefined && route === undefined) return []

@@ -1,9 +1,10 @@
 /**
  * Decides what becomes of the user's samples that have no result, although others of their topic have one. If the
- * service ignores them, later tries excuse them. If it rejects them, the config proposes to leave them out.
+ * service ignores them, later tries excuse them. If it dead-letters them, the config proposes to require that, and if it
+ * fails on them in another way, to leave them out.
  */
 import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
-import { hasSideEffects, named, workingTopics } from '../progress.ts'
+import { hasSideEffects, isDeadLettered, named, workingTopics } from '../progress.ts'
 import { entitiesOf } from '../records/draft-entities.ts'
 import { type RecordPlan, withPlans } from '../records/record-plan.ts'
 import { missingNames } from './tables-learner.ts'
@@ -29,9 +30,9 @@ export const samplesText = (samples: readonly number[]): string =>
  * real process, whose run ends at the first record without a result.
  */
 export function withIgnoredSamples(draft: Draft, { records, process }: Observed): Draft {
-  const isIgnored = ({ topic, sample, entity, isFiltered }: ObservedRecord): boolean =>
+  const isIgnored = ({ topic, sample, entity, isFiltered, isIgnored: hasNoWrite }: ObservedRecord): boolean =>
     process?.filtered === undefined
-      ? isFiltered === true && entity !== undefined
+      ? isFiltered === true && hasNoWrite === true && entity !== undefined
       : `sample ${sample} of ${topic}` in process.filtered
   const feeds = draft.feeds.map(feed => {
     const samples = records.flatMap(one => (one.topic === feed.topic && isIgnored(one) ? one.sample! : []))
@@ -77,12 +78,26 @@ export class SamplesLearner implements Learner {
     for (const { topic, records } of draft.feeds.filter(
       one => hasSeveralSamples(one) && !working.includes(one.topic),
     )) {
-      const samples = rejectedSamples(topic, observed)
+      const failed = rejectedSamples(topic, observed)
+      const { rejected = [], deadLettered = [] } = records!
+      const dead = failed.filter(
+        sample =>
+          !deadLettered.includes(sample) &&
+          observed.records.every(one => one.topic !== topic || one.sample !== sample || isDeadLettered(one)),
+      )
+      const samples = failed.filter(sample => !dead.includes(sample))
       const kinds = records!.kinds.filter(({ sample }) => !samples.includes(sample!))
-      if (samples.length === 0 || kinds.length === 0) continue
-      plans.set(topic, { ...records!, kinds, rejected: [...(records!.rejected ?? []), ...samples] })
+      if (failed.length === 0 || kinds.length === 0) continue
+      plans.set(topic, {
+        ...records!,
+        kinds,
+        rejected: [...rejected, ...samples],
+        deadLettered: [...deadLettered, ...dead].filter(sample => !samples.includes(sample)).sort((a, b) => a - b),
+      })
     }
-    return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because: 'without the samples that fail' }
+    const isOnlyDead = [...plans.values()].every(({ rejected }) => rejected!.length === 0)
+    const because = isOnlyDead ? 'with samples that it dead-letters' : 'without the samples that fail'
+    return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because }
   }
 
   tell(draft: Draft) {

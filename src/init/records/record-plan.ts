@@ -46,10 +46,12 @@ export interface RecordPlan extends Variety {
   readonly isFiltered?: boolean
   /** The positions of the samples that are not among `kinds` because the service fails on them. */
   readonly rejected?: readonly number[]
+  /** The positions of the samples whose records the service sends to a dead-letter topic. */
+  readonly deadLettered?: readonly number[]
 }
 
 export function feedOf(topic: string, records: RecordPlan): DraftFeed {
-  const { schema, samples } = records
+  const { schema, samples, deadLettered = [] } = records
   const kinds = samples?.entities?.length ? [withAllRows(records.kinds)] : records.kinds
   const rows = kinds.map(kind => kind.rows)
   // Samples need code only for their rows, and the code of a large one takes long.
@@ -57,6 +59,7 @@ export function feedOf(topic: string, records: RecordPlan): DraftFeed {
   const own = samples && {
     samples: samplesCode(records),
     ...samples.added,
+    ...(deadLettered.length > 0 && { deadLettered: `[${deadLettered.join(', ')}]` }),
     ...(code['seed'] && { seed: code['seed'] }),
   }
   return { topic, records, fields: { ...(schema !== undefined && { schema }), ...(own ?? code) } }

@@ -154,7 +154,7 @@ export interface ServiceComparison {
   /** The exemptions. The key keeps the name under which recordings store them. */
   readonly exceptions: IdExemptions
   readonly serialViolations?: readonly SerialViolation[]
-  /** The id of a step that is a dead letter without faults too, although `filtered` does not name it. */
+  /** The id of a step that is a dead letter without faults too, although its feed does not name it. */
   readonly unnamedDeadLetter?: number
   /** Describes requests that are refused without faults too, although `refusals` does not name that. */
   readonly unnamedRefusal?: string

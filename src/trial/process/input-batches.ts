@@ -3,6 +3,7 @@
  * of the baseline (the run without faults), and one batch for each experiment. A feed is an input topic, a route is an
  * HTTP endpoint of the service, and an entity is a sequence of steps about one thing, such as an order.
  */
+import { selectsRecords } from '../../service/definition/feeds/filtered.ts'
 import type { Random } from 'fast-check'
 import { feederHosts } from '../../../workloads/user/fed-topics.ts'
 import { rootOf } from '../../base/seeded-random.ts'
@@ -195,7 +196,7 @@ class BatchGenerator {
   }
 
   private mayBeFiltered(step: InputOperation): boolean {
-    return this.service.definition.feeds.some(({ name, filtered }) => filtered && name === sourceOf(step))
+    return this.service.definition.feeds.some(feed => selectsRecords(feed) && feed.name === sourceOf(step))
   }
 
   /**
@@ -258,7 +259,7 @@ class BatchGenerator {
     return definition.feeds.map((feed, feedIndex) => {
       const { name: topic, partitions = 3 } = feed
       // A batch needs each sample of a filtered feed, or the service might ignore all of its records.
-      const samples = feed.filtered ? (loadedSamplesOf(feed)?.singles.length ?? MIN_FIRST_RECORDS) : 0
+      const samples = selectsRecords(feed) ? (loadedSamplesOf(feed)?.singles.length ?? MIN_FIRST_RECORDS) : 0
       const sends = (
         hasSingleRecords(definition, feed)
           ? partitionsOf({ partitions, hasKeys: Boolean(feed.key), samples: Math.min(samples, MAX_FIRST_RECORDS) })

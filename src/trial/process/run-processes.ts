@@ -2,6 +2,7 @@
  * Performs one run of a sweep of real processes. It starts a new cluster and new processes, feeds the baseline (input
  * without faults), runs some experiments, and checks the result against reference runs.
  */
+import { selectsRecords } from '../../service/definition/feeds/filtered.ts'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { attributeRun } from '../attribution/attribute-findings.ts'
@@ -207,7 +208,7 @@ function needsReferences(
   if (isSurvey !== true) return true
   // Only a reference run shows which records the service ignores, and which steps leave no id of their own.
   const { feeds, entities = [] } = cluster.trial.runState.learnedDefinition!
-  if (checksState && (entities.length > 0 || feeds.some(({ filtered }) => filtered))) return true
+  if (checksState && (entities.length > 0 || feeds.some(selectsRecords))) return true
   // An id in an internal topic is no result, so only the comparison can check an aggregate that is made from it.
   const writes = messages.map(recordMessages =>
     recordMessages.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point, cluster.topics.groups)),

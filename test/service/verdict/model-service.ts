@@ -24,7 +24,7 @@ import { compareRun, comparisonWithoutReferences } from '../../../src/service/ve
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
 import { checkedRunOf } from '../../../src/service/verdict/ids/id-findings.ts'
-import { isFiltered } from '../../../src/service/definition/feeds/filtered.ts'
+import { selectionOf } from '../../../src/service/definition/feeds/filtered.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
 import type { StepOrigin } from '../../../src/service/definition/feeds/seeds.ts'
 import type { LoggedError, StepInterval } from '../../../src/service/record/service-record.ts'
@@ -299,7 +299,7 @@ function stepOf(
       : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
     deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
   }
-  return feed && isFiltered(feed, step) ? { ...step, mayBeFiltered: true } : step
+  return { ...step, ...selectionOf(feed, step) }
 }
 
 /**

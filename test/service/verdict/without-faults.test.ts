@@ -1,6 +1,6 @@
 /** Without faults, each input succeeds and each listed result is written, unless the definition names the refusal. */
 import { describe, expect, it } from 'vitest'
-import { type Handler, type Model, outcomeOf, requestOf, upTo, verdictOf } from './model-service.ts'
+import { type Handler, idOf, type Model, outcomeOf, requestOf, upTo, verdictOf } from './model-service.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id })
 const whyOf = async (model: Model, deliveries = [0, 2]) => {
@@ -10,10 +10,10 @@ const whyOf = async (model: Model, deliveries = [0, 2]) => {
 const unknown = (reasonCode: string, line: string) => ({ reasonCode, reason: expect.stringContaining(line) })
 
 describe('dead letters', () => {
-  const rejecting = (isRejected: (n: number) => boolean, filtered?: (n: number) => boolean): Model => ({
+  const rejecting = (isRejected: (n: number) => boolean, isNamed?: (n: number) => boolean): Model => ({
     handle: (one, world) => (isRejected(one.n) ? world.send('dlq', one.id) : bills(one, world)),
     value: n => `{"n":${n}}`,
-    feeds: [{ name: 'orders', filtered: ({ value }) => filtered?.((value as { n: number }).n) ?? false }],
+    feeds: [{ name: 'orders', deadLettered: ({ value }) => isNamed?.((value as { n: number }).n) ?? false }],
     sinks: { 'topic dlq': { role: 'dead-letter' } },
   })
 
@@ -22,13 +22,48 @@ describe('dead letters', () => {
     ['only the trial', 20, [0, 20]],
   ])('of a single record that %s has must be named', async (_, rejected, deliveries) => {
     const isRejected = (n: number): boolean => n === rejected
-    expect(await whyOf(rejecting(isRejected), deliveries)).toMatchObject(unknown('dead-lettered', 'filtered: '))
+    expect(await whyOf(rejecting(isRejected), deliveries)).toMatchObject(unknown('dead-lettered', 'deadLettered: '))
     expect(await outcomeOf(rejecting(isRejected, isRejected), deliveries)).toBe('valid')
   })
 
   it('of samples are named by their positions', async () => {
     const model = { ...rejecting(n => n % 2 === 1), origin: (n: number) => ({ sample: (n % 4) + 1 }) }
-    expect(await whyOf(model)).toMatchObject(unknown('dead-lettered', 'filtered: [2, 4]'))
+    expect(await whyOf(model)).toMatchObject(unknown('dead-lettered', 'deadLettered: [2, 4]'))
+  })
+
+  const isThird = (n: number): boolean => n === 3
+  const isLast = (n: number): boolean => n === 20
+
+  it.each<[string, Handler]>([
+    ['dropped', (one, world) => isThird(one.n) || bills(one, world)],
+    ['accepted', bills],
+  ])('that are named must not be %s', async (_, handle) => {
+    const model = { ...rejecting(isThird, isThird), handle }
+    expect(await whyOf(model)).toMatchObject(unknown('missing-dead-letter', `record ${idOf(3)} of orders`))
+  })
+
+  it('that are named are also required of input that the baseline lacks', async () => {
+    const model = rejecting(isLast, isLast)
+    expect(await whyOf({ ...model, handle: bills }, [0, 20])).toMatchObject({ reasonCode: 'missing-dead-letter' })
+    const handle: Handler = (one, world) => isLast(one.n) || bills(one, world)
+    expect(await outcomeOf({ ...model, handle }, [0, 20])).toBe('never-handled')
+  })
+
+  it('that are named must not be lost to a fault', async () => {
+    const model = rejecting(isThird, isThird)
+    const handle: Handler = (one, world) => (one.fault ? undefined : model.handle(one, world))
+    const { findings } = await verdictOf({ ...model, handle }, [0, [3, 'drop']])
+    expect(findings).toMatchObject([{ anomaly: 'never-handled', because: expect.stringContaining('a dead letter') }])
+  })
+
+  it('are not said to reach a result', async () => {
+    const model = rejecting(isThird, isThird)
+    const handle: Handler = (one, world) => {
+      model.handle(one, world)
+      if (!isThird(one.n) && !one.fault) world.send('billed', one.id)
+    }
+    const { findings } = await verdictOf({ ...model, handle }, [0, [2, 'no send']])
+    expect(findings[0]!.because).toContain('every record of orders with a result reaches topic billed')
   })
 
   it('of all records cannot be named', async () => {
@@ -67,6 +102,12 @@ describe('a listed result', () => {
     const line = `'${sink}': { role: 'bookkeeping' }`
     expect(await whyOf({ handle, ...listed })).toMatchObject(unknown('unwritten-result', line))
     expect(await outcomeOf({ handle, ...listed, sinks: { [sink]: { role: 'bookkeeping' } } }, [0])).toBe('valid')
+  })
+
+  it('is reported with the unlisted topic that is written, and without the output under faults', async () => {
+    const { reason } = (await whyOf({ handle, writes: [{ name: 'biled' }] }))!
+    expect(reason).toContain('The service writes to topic billed, which the definition does not list.')
+    expect(reason).not.toContain('At the end')
   })
 })
 

@@ -128,12 +128,17 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    */
   readonly checked?: boolean
   /**
-   * The records that the service ignores or dead-letters on purpose: the positions of their samples, from 1, or a
+   * The records that the service ignores on purpose: the positions of their samples, from 1, or a
    * function that selects them. Such a record needs no side effect, unless it has one without faults.
    * @default []
    * @example ({ value }) => value.type === 'ping'
    */
   readonly filtered?: readonly number[] | ((record: FedRecord) => boolean)
+  /**
+   * The records that must reach a dead-letter sink, selected as in `filtered`.
+   * @default []
+   */
+  readonly deadLettered?: readonly number[] | ((record: FedRecord) => boolean)
   /**
    * How many side effects each record has in a sink, if not one. Fewer are `never-handled`, more `handled-twice`.
    * @example { 'table entries': 2 }
@@ -141,7 +146,7 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
   readonly times?: Readonly<Record<string, number>>
 }
 
-/** An input record, as `filtered` gets it. */
+/** An input record, as `filtered` and `deadLettered` get it. */
 export interface FedRecord {
   readonly key: string | null
   /** The parsed JSON, or else the text. A record with a schema is decoded first. */

@@ -1,4 +1,4 @@
-/** Validates and applies `filtered`, with which a feed names the records that its service ignores on purpose. */
+/** Validates and applies `filtered` and `deadLettered`, with which a feed names the records that need no result. */
 import { shownValue } from '../../../base/text/shown-value.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { ObservedStep } from '../../verdict/observation/observation.ts'
@@ -7,30 +7,50 @@ import type { FedTopicDefinition } from './definition.ts'
 import { jsonIn } from './responses.ts'
 import { loadedSamplesOf } from './samples/sampled-input.ts'
 import type { Refuse } from '../../../definition/refusal.ts'
-import { FILTER_EXAMPLE } from '../../../definition/input-schemas.ts'
+import { SELECTOR_EXAMPLE } from '../../../definition/input-schemas.ts'
+
+const FIELDS = ['filtered', 'deadLettered'] as const
+
+/** Whether the records of a feed take different paths through the service, because some of them need no result. */
+export const selectsRecords = (feed: FedTopicDefinition | undefined): boolean =>
+  FIELDS.some(field => feed?.[field] !== undefined)
 
 export function checkFiltered(feed: FedTopicDefinition, refuse: Refuse): void {
-  const { name, filtered = [] } = feed
-  if (typeof filtered === 'function') return
-  const what = `has filtered: ${shownValue(filtered)} for topic '${name}'`
-  const samples = loadedSamplesOf(feed)?.samples
-  if (samples === undefined && filtered.length > 0) refuse(`${what}, which has no samples`, `write ${FILTER_EXAMPLE}`)
-  const last = samples?.at(-1)?.number ?? 0
-  if (!filtered.every(sample => Number.isInteger(sample) && sample >= 1 && sample <= last))
-    refuse(what, `positions of samples, from 1 to ${last}`)
+  for (const field of FIELDS) {
+    const selector = feed[field] ?? []
+    if (typeof selector === 'function') continue
+    const what = `has ${field}: ${shownValue(selector)} for topic '${feed.name}'`
+    const samples = loadedSamplesOf(feed)?.samples
+    if (samples === undefined && selector.length > 0)
+      refuse(`${what}, which has no samples`, `write ${field}: ${SELECTOR_EXAMPLE}`)
+    const last = samples?.at(-1)?.number ?? 0
+    if (!selector.every(sample => Number.isInteger(sample) && sample >= 1 && sample <= last))
+      refuse(what, `positions of samples, from 1 to ${last}`)
+  }
 }
 
 /** @throws TrialError('config') if the user's function throws */
-export function isFiltered({ name, filtered = [] }: FedTopicDefinition, step: ObservedStep): boolean {
+export function selectionOf(
+  feed: FedTopicDefinition | undefined,
+  step: ObservedStep,
+): Pick<ObservedStep, 'mayBeFiltered' | 'needsDeadLetter'> {
+  if (feed === undefined) return {}
+  if (!isSelected(feed, 'deadLettered', step)) return isSelected(feed, 'filtered', step) ? { mayBeFiltered: true } : {}
+  // A variant may have changed the very field for which the service rejects the sample.
+  return step.isVaried ? { mayBeFiltered: true } : { mayBeFiltered: true, needsDeadLetter: true }
+}
+
+function isSelected(feed: FedTopicDefinition, field: (typeof FIELDS)[number], step: ObservedStep): boolean {
+  const selector = feed[field] ?? []
   const { id, sample, record, key = null, headers = {}, checks } = step
-  if (typeof filtered !== 'function') return sample !== undefined && filtered.includes(sample)
+  if (typeof selector !== 'function') return sample !== undefined && selector.includes(sample)
   // The function need not expect the broken records that a trial adds.
   if (record === undefined || checks !== 'all') return false
   const text = record.value?.replace(`${id} in `, '') ?? null
   try {
-    return Boolean(filtered({ key, value: text === null ? null : (jsonIn(text) ?? text), headers }))
+    return Boolean(selector({ key, value: text === null ? null : (jsonIn(text) ?? text), headers }))
   } catch (error) {
-    const message = `\`filtered\` of topic '${name}' has thrown for record ${id}: ${messageOf(error)}`
+    const message = `\`${field}\` of topic '${feed.name}' has thrown for record ${id}: ${messageOf(error)}`
     throw new TrialError('config', message, 'let it return true or false for each record of the feed')
   }
 }

@@ -1,4 +1,5 @@
 /** Tells which input records and requests (steps) are alike, so that those of the baseline can predict the others. */
+import { selectsRecords } from '../../definition/feeds/filtered.ts'
 import type { InputOperation } from '../../../config/input.ts'
 import { loadedSamplesOf } from '../../definition/feeds/samples/sampled-input.ts'
 import type { SeededDefinition } from '../../definition/feeds/seeds.ts'
@@ -27,7 +28,7 @@ export function labelOf(definition: SeededDefinition, step: InputOperation): Ste
   const feed = definition.feeds.find(({ name }) => name === source)
   const loaded = feed && loadedSamplesOf(feed)
   const ofEntity = sampleStepOf(definition, step)
-  const mayBeFiltered = Boolean(feed?.filtered)
+  const mayBeFiltered = selectsRecords(feed)
   const sample =
     loaded !== undefined && (mayBeFiltered || loaded.steps.length > 0)
       ? (ofEntity?.sample ?? definition.originOf?.(source, id)?.sample ?? loaded.sampleOf(id).number)

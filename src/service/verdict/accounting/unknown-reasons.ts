@@ -4,7 +4,7 @@ import { withoutCredentials } from '../../definition/sinks.ts'
 import { shortList } from '../../../base/text/short-list.ts'
 import { SHORTEN_TIMER } from '../../record/timer-limit.ts'
 import { storesOf } from '../../definition/stores.ts'
-import { deadLetterAdvice } from '../baseline/refused-input.ts'
+import { deadLetterAdvice, missingDeadLetter } from '../baseline/refused-input.ts'
 import { whyResultIsUnwritten } from './unwritten-results.ts'
 import type { StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
@@ -108,14 +108,19 @@ export function whyBaselineIsBroken(checkedRun: CheckedRun): UnknownVerdict | un
   return { ...coded(problem.code, problem.text), isHopeless: true }
 }
 
-/** Returns why the trial is unknown if it has input that the baseline lacks, and that is refused without faults. */
+/** Returns why the trial is unknown if it has input that the baseline lacks, and that is not accepted or refused as defined. */
 export function whyInputIsRefused({ steps, comparison }: CheckedRun): UnknownVerdict | undefined {
   if (comparison.unnamedRefusal !== undefined)
     return coded('requests-failed', `in a run without faults, ${comparison.unnamedRefusal}`)
+  // A lost record is a finding. A fault that hits one step of an entity may change whether another is rejected.
+  const missing = missingDeadLetter(
+    steps.filter(({ outcome, entity }) => outcome === 'handled' && entity === undefined),
+  )
+  if (missing !== undefined) return coded(missing.code, missing.text)
   const step = steps.find(({ id }) => id === comparison.unnamedDeadLetter)
   if (step === undefined) return undefined
   const sink = withoutCredentials(step.deadLetters[0]!)
-  const named = steps.filter(one => one === step || (one.source === step.source && one.mayBeFiltered))
+  const named = steps.filter(one => one === step || (one.source === step.source && one.needsDeadLetter))
   return coded(
     'dead-lettered',
     `some input of ${step.source} reaches ${sink}, even without faults. ${deadLetterAdvice(step, named)}`,

@@ -1,6 +1,8 @@
 /** Finds a result that the definition lists and the service never writes. All runs lack it alike, so all would agree. */
 import { coded, type UnknownVerdict } from '../../../../checkers/verdict.ts'
-import { hostOf, sinkName } from '../../../base/names/sink-name.ts'
+import { hostOf, parseSink, sinkName } from '../../../base/names/sink-name.ts'
+import { shortList } from '../../../base/text/short-list.ts'
+import { withoutCredentials } from '../../definition/sinks.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 
@@ -11,16 +13,19 @@ const listedSinks = ({ sinks, writes, redis }: ResolvedService, read: ReadonlySe
   ...((typeof redis === 'object' && redis.results) || []).map(pattern => sinkName('key', pattern)),
 ]
 
-export function whyResultIsUnwritten({ definition, run, baseline, sinks }: CheckedRun): UnknownVerdict | undefined {
+export function whyResultIsUnwritten(checkedRun: CheckedRun): UnknownVerdict | undefined {
+  const { definition, run, baseline, sinks, isFaultFree } = checkedRun
   // A simulated service without the default check has no baseline, and that of an input variant may lack whole feeds.
   const hasBaseline = baseline.gotInput && (definition.defaultCheck || run.realTime !== undefined)
   if (!hasBaseline || run.steps.some(({ isVaried }) => isVaried)) return undefined
   // Generated input may reach a sink that the input of the baseline did not.
   const seen = new Set([...baseline.used, ...[...run.state, ...run.writes].map(({ sink }) => sink)])
-  const written = new Set([...seen].flatMap(sink => [sink, sinks.of(sink).entry, hostOf(sink)]))
+  const namesOf = (sink: string) => [sink, sinks.of(sink).entry, hostOf(sink)]
+  const written = new Set([...seen].flatMap(namesOf))
   // A run of real processes has so few records that it may lack those for a rare result.
   const isShort = run.realTime !== undefined
-  const sink = listedSinks(definition, run.intermediate).find(listed => {
+  const allListed = listedSinks(definition, run.intermediate)
+  const sink = allListed.find(listed => {
     const { role, optional, allowed } = sinks.of(listed)
     // The baseline has no generated operations, and operation-sinks.ts marks in this way the sinks that those write.
     const isOfOperations = definition.generator !== undefined && allowed.includes('wrong-state')
@@ -33,8 +38,17 @@ export function whyResultIsUnwritten({ definition, run, baseline, sinks }: Check
       `If it is only for retries or alerts, add to \`sinks\`: ${sinks.line(sink, { role: 'bookkeeping' })}. ` +
       "Dead letters take the role 'dead-letter'"
   const error = baseline.lastError === undefined ? '' : `The last error was: ${baseline.lastError}. `
+  // A misspelled name shows as another sink of the same kind.
+  const unlisted = baseline.used
+    .filter(one => parseSink(one).kind === parseSink(sink).kind && !run.intermediate.has(one))
+    .filter(one => !allListed.some(listed => namesOf(one).includes(listed)))
+    .map(one => withoutCredentials(one))
+  const instead =
+    unlisted.length === 0 ? '' : `The service writes to ${shortList(unlisted)}, which the definition does not list. `
+  // What a fault or a condition has made the service log does not explain a run without them.
+  const output = isFaultFree ? `. At the end, ${run.lastOutput}` : ''
   const reason =
-    `the definition lists ${sink} as a result, but nothing is written there, even without faults. ${error}` +
-    `Check its name, or add input that reaches it. ${advice}. At the end, ${run.lastOutput}`
+    `the definition lists ${sink} as a result, but nothing is written there, even without faults. ${instead}${error}` +
+    `Check its name, or add input that reaches it. ${advice}${output}`
   return { ...coded('unwritten-result', reason), isHopeless: true }
 }

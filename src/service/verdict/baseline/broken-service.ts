@@ -11,13 +11,14 @@ import { locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import { isStored } from '../../side-effects.ts'
-import { deadLettered, doubtfulResult, refusedRequest } from './refused-input.ts'
+import { deadLettered, doubtfulResult, missingDeadLetter, refusedRequest } from './refused-input.ts'
 import type { SinkError, SinkWrite } from '../../record/writes.ts'
 
 export interface BaselineProblem {
   readonly code:
     | 'failing-write'
     | 'dead-lettered'
+    | 'missing-dead-letter'
     | 'requests-failed'
     | 'sink-role-needed'
     | 'rejected'
@@ -39,6 +40,7 @@ export function findProblem(definition: ResolvedService, baseline: RunObservatio
     deadLettered(steps) ??
     refusedRequest(definition, steps) ??
     doubtfulResult(definition, baseline, sinks) ??
+    (baseline.isStuck ? undefined : missingDeadLetter(steps)) ??
     rejected(definition, baseline, sinks) ??
     unreadPartition(baseline) ??
     unchangedTable(baseline, sinks)

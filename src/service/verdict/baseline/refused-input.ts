@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { namesDeadLetters, suggestsDeadLetters } from '../../../base/names/dead-letter-names.ts'
-import { parseSink } from '../../../base/names/sink-name.ts'
+import { parseSink, sinkName } from '../../../base/names/sink-name.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { isOwnTopic, type Sinks, withoutCredentials } from '../../definition/sinks.ts'
@@ -45,15 +45,29 @@ export function deadLettered(steps: readonly LocatedStep[]): BaselineProblem | u
   return undefined
 }
 
+/** Finds a record that `deadLettered` names, and that the service has read and not dead-lettered. */
+export function missingDeadLetter(steps: readonly LocatedStep[]): BaselineProblem | undefined {
+  const step = steps.find(
+    ({ needsDeadLetter, isRequired, missedBy, deliveries, deadLetters }) =>
+      needsDeadLetter && isRequired && missedBy === undefined && deliveries.length > 0 && deadLetters.length === 0,
+  )
+  if (step === undefined) return undefined
+  const { id, source, sample } = step
+  const text =
+    `record ${id} of ${source}${sample === undefined ? '' : ` (sample ${sample})`} reaches no sink with the role ` +
+    "'dead-letter', although `deadLettered` names it. If such records need no dead letter, name them in `filtered` instead"
+  return { code: 'missing-dead-letter', sink: sinkName('topic', source), text }
+}
+
 /** Names a step that is a dead letter without faults, and the line that declares that. */
 export function deadLetterAdvice({ id, record, sample }: LocatedStep, ofSource: readonly LocatedStep[]): string {
-  const named = ofSource.filter(({ deadLetters, mayBeFiltered }) => deadLetters.length > 0 || mayBeFiltered)
+  const named = ofSource.filter(({ deadLetters, needsDeadLetter }) => deadLetters.length > 0 || needsDeadLetter)
   const samples = [...new Set(named.flatMap(step => step.sample ?? []))].sort((a, b) => a - b)
   const filter = sample === undefined ? '({ value }) => …' : `[${samples.join(', ')}]`
   const value = record?.value ? `: ${shortened(record.value.replace(`${id} in `, ''), MAX_SHOWN_LENGTH)}` : ''
   return record === undefined
     ? `One is request ${id}. If that is intended, give such requests an entry of their own with \`checked: false\``
-    : `One is record ${id}${value}. If that is intended, select such records in their feed with \`filtered: ${filter}\``
+    : `One is record ${id}${value}. If that is intended, select such records in their feed with \`deadLettered: ${filter}\``
 }
 
 const isUnnamedRefusal = ({ refusals = {} }: ResolvedService, step: ObservedStep): boolean =>

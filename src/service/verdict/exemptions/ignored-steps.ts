@@ -18,7 +18,9 @@ const among = (steps: Steps, others: readonly { readonly id: number }[]): Steps 
   steps.filter(step => others.some(({ id }) => id === step.id))
 
 /** Whether the definition says that the step may have no result. */
-export function mayBeIgnored({ mayBeFiltered, source }: CheckedStep, { usedBy }: ServiceBaseline, sinks: Sinks) {
+export function mayBeIgnored(step: CheckedStep, { usedBy }: ServiceBaseline, sinks: Sinks) {
+  const { mayBeFiltered, needsDeadLetter, source } = step
+  if (needsDeadLetter) return false
   return mayBeFiltered === true || usedBy[source]?.every(sink => sinks.of(sink).optional) === true
 }
 

@@ -54,7 +54,7 @@ export function lostRecord(
         ? `it only got as far as ${listed([...intermediate.keys()])}.`
         : 'no row, output record or successful HTTP call contains its id.'),
     because: [
-      `The record is in ${describeRecord(record!)}, so it should have a result.`,
+      `The record is in ${describeRecord(record!)}, so it should have ${step.needsDeadLetter ? 'a dead letter' : 'a result'}.`,
       handled,
       undeclaredNote(run).trim(),
       isFaultFree && !(source in baseline.usedBy) && ON_PURPOSE,
@@ -113,7 +113,7 @@ function partlyHandledRecord(step: CheckedStep): ServiceFinding<'never-handled'>
     title: `Record ${id} of topic ${source} was handled only in part: ${whatIsMissing}.`,
     because:
       `The record is in ${describeRecord(record!)}. In the baseline run, every ` +
-      `${kind === undefined ? `record of ${source}` : 'such step'} reaches ` +
+      `${kind === undefined ? `record of ${source}` : 'such step'} with a result reaches ` +
       `${missed.length === 1 ? missed[0] : 'these sinks, or one of them if they exclude each other'}.`,
     ...evidenceAndRecords(step, { reached, missed }),
   }

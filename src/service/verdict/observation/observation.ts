@@ -44,8 +44,10 @@ export interface ObservedStep extends StepOrigin {
   readonly isTooEarly?: true
   /** What is checked. With `repeats`, the step needs no side effect, but must not have one twice. */
   readonly checks: 'all' | 'repeats' | 'none'
-  /** The `filtered` of its feed names the record. */
+  /** The `filtered` or `deadLettered` of its feed names the record, so it needs no result. */
   readonly mayBeFiltered?: true
+  /** The `deadLettered` of its feed names the record. */
+  readonly needsDeadLetter?: true
   /** The expected number of side effects in each sink where that number is not 1. */
   readonly times: Readonly<Record<string, number>>
   /** The times at which a service received the step. */

@@ -5,7 +5,7 @@
 import type { FinishedTrial } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { isFiltered } from '../../definition/feeds/filtered.ts'
+import { selectionOf } from '../../definition/feeds/filtered.ts'
 import { isAccepted, routeNames } from '../../hosting/requests/http-messages.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
 import { earlyRequests } from './early-requests.ts'
@@ -53,10 +53,11 @@ export function observeSteps(
     repeatedBy: repeaterOf(step, run),
     missedBy: byAll.has(step.id) ? 'all' : bySome.has(step.id) ? 'some' : undefined,
   }))
+  const feeds = new Map(definition.feeds.map(feed => [feed.name, feed]))
   return all.map(step => ({
     ...step,
     ...(step.isUnnamed && { missedBy: missedByOffset(step, positions) }),
-    ...(definition.feeds.some(feed => feed.name === step.source && isFiltered(feed, step)) && { mayBeFiltered: true }),
+    ...selectionOf(feeds.get(step.source), step),
   }))
 }
 
