@@ -9,7 +9,7 @@ import type { PartitionOffset } from '../find-subject.ts'
 import type { ServiceAttempt } from './attempt-log.ts'
 import { isStoredAt } from './attempts.ts'
 import { touchesSink } from './row-match.ts'
-import { verbOf } from './service-queries.ts'
+import { UNCONFIRMED_COMMIT, verbOf } from './service-queries.ts'
 
 /** A committed statement, a record that the drain has read, or a call that its host has accepted. */
 export type RecordedWrite = {
@@ -50,14 +50,16 @@ export function withRecord(
   const kinds = new Set([...made.keys()].map(({ kind }) => kind))
   const links = new Set([...made.keys()].flatMap(({ query }) => query?.data.link ?? []))
   return attempts.map((attempt): Joined => {
-    const { kind, effect, isWrite, query, error } = attempt
+    const { kind, effect, isWrite, query, error, isInterrupted } = attempt
     const own = made.get(attempt) ?? []
     const recorded = own.filter(write => fateOf(write) === 'kept')
     const joined = { ...attempt, recorded }
     if (recorded.length > 0) {
+      if (effect !== 'none') return joined
       // The response to a commit may be missing, and a command may fail after some of its writes.
-      const isUnreported = effect === 'none' && (kind === 'send' || error !== undefined)
-      return isUnreported ? { ...joined, effect: 'unknown' } : joined
+      if (kind === 'send' || error !== undefined) return { ...joined, effect: 'unknown' }
+      // A client may send its commit without waiting for the earlier responses.
+      return isInterrupted ? { ...joined, effect: 'unknown', outcome: UNCONFIRMED_COMMIT } : joined
     }
     if (!isWrite || kind === 'send' || !kinds.has(kind) || effect === 'none') return joined
     if (effect === 'unknown') return { ...joined, effect: 'none' }
@@ -97,6 +99,10 @@ function joinWrites(attempts: readonly SeenAttempt[], writes: readonly RecordedW
   return made
 }
 
+/** Whether a Redis command follows a MULTI. Its `transaction` does not show that if the responses are missing. */
+const isQueued = ({ index }: SeenAttempt, ofConnection: readonly SeenAttempt[]): boolean =>
+  ofConnection.findLast(one => one.index < index && /^(?:MULTI|EXEC|DISCARD)$/.test(one.detail))?.detail === 'MULTI'
+
 /**
  * Finds the statement that a server was running. It runs those of a connection in order, so if a client has sent
  * several at once, that is the first which has not yet made its write.
@@ -117,7 +123,7 @@ function runningAt(
   const open = begun.filter(one => one.isWrite && isPending(one) && !ranBefore(one))
   const running = open.find(one => made.has(one))
   // A script of Redis may write several keys, and the trace names only the first.
-  if (running !== undefined && sink.startsWith('key ') && running.transaction === undefined) return running
+  if (running !== undefined && sink.startsWith('key ') && !isQueued(running, begun)) return running
   const waiting = open.filter(one => !made.has(one))
   const onSink = waiting.filter(one => touchesSink(one, sink))
   const fits = ({ effect }: SeenAttempt): boolean =>

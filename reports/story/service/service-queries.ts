@@ -22,7 +22,7 @@ type PowerLoss = TracedEvent<'machine-crash-loss'>
 const SQL_VALUES = /'((?:[^']|'')*)'|\b(\d[\w.]*)/g
 const DOCUMENT_VALUES = /(?<=[:[]\s*)(?:"((?:[^"\\]|\\.)*)"|(-?\d[\w.]*))/g
 /** The outcome of a write whose transaction may or may not have been committed. */
-const UNCONFIRMED_COMMIT = 'gets no response to its COMMIT'
+export const UNCONFIRMED_COMMIT = 'gets no response to its COMMIT'
 /** These match the responses of the supported databases, such as `UPDATE 0` and `2 rows changed`. */
 const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
 const CHANGED_COUNT = /^(?:UPDATE|DELETE|MERGE|n:|matched \d+, modified) (\d+)|^(\d+) rows? changed/

@@ -1,7 +1,7 @@
 /** Tests that causes take from the record of a run which writes have taken effect, where the trace cannot show it. */
 import { describe, expect, it } from 'vitest'
 import type { RecordedWrite } from '../../../reports/story/service/recorded-writes.ts'
-import { attemptLog } from '../../../reports/story/service/attempt-log.ts'
+import { attemptLog, tookEffect } from '../../../reports/story/service/attempt-log.ts'
 import {
   A,
   B,
@@ -122,6 +122,28 @@ describe('statements that are in progress together', () => {
 
   it('have no effect if they are confirmed, but not committed', () => {
     expect(effectsOf(sent(1, 1), ran({ link: 1 }), confirmed(1), sent(2, 1), confirmed(2))).toEqual(['done', 'none'])
+  })
+})
+
+describe('the commands of a Redis transaction whose responses are missing', () => {
+  const COMMANDS = [
+    ['MULTI', null],
+    ['SET a 1', 'key a'],
+    ['INCR b', 'key b'],
+    ['EXEC', null],
+  ] as const
+  const sent = COMMANDS.map(([sql, place], id) =>
+    observe({ kind: 'service-queried', id, connection: 1, link: 1, sql, place, source: null }),
+  )
+  const queued = (id: number): Step =>
+    observe({ kind: 'service-query-ended', id, result: 'QUEUED', error: null, isOpen: true, source: null })
+  const executed: RecordingStep = (...all) => ['key a', 'key b'].map(sink => ran({ link: 1, sink })(...all))
+
+  it.each([0, 1, 2])('have taken effect if the record has them, after %i responses', responses => {
+    const attempts = attemptsOf([...sent, ...[0, 1].slice(0, responses).map(queued), executed])
+    const writes = attempts.filter(({ isWrite }) => isWrite)
+    expect(writes.map(tookEffect)).toEqual([true, true])
+    for (const { outcome } of writes) expect(outcome).toContain('no response')
   })
 })
 
