@@ -8,7 +8,7 @@ import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { messageOf } from '../../src/base/text/log-message.ts'
 import { callsIn } from '../story/service/attempts.ts'
-import { type StatementEffect, effectOf, isWriteStatement, queriesIn } from '../story/service/service-queries.ts'
+import { attemptLog, type ObservedRun } from '../story/service/attempt-log.ts'
 import type { SentInput } from '../story/input-steps.ts'
 import { observedEvents, idsIn } from '../story/observed-events.ts'
 import type { OutputLine, PageOperation, PageOutput, UserPart } from './page-data.ts'
@@ -31,15 +31,15 @@ interface HttpDetails {
 
 type Lists = Required<Pick<UserPart, 'log' | 'rows' | 'calls'>>
 
-export const userOutput = (timeline: Timeline, trace: ColumnarTrace, focus: Focus): Lists => ({
+export const userOutput = (run: ObservedRun, focus: Focus): Lists => ({
   log: nearest(
-    observedEvents('service-wrote', 'note', timeline, trace).map(({ event, data }) =>
+    observedEvents('service-wrote', 'note', run.timeline, run.trace).map(({ event, data }) =>
       lineOf(event, messageOf(data.line), focus),
     ),
     focus,
   ),
-  rows: databaseLines(timeline, trace, focus),
-  calls: nearest(httpLines(timeline, trace, focus), focus),
+  rows: databaseLines(run, focus),
+  calls: nearest(httpLines(run.timeline, run.trace, focus), focus),
 })
 
 /** @param inputs what was sent to a user's code; if there is none, the list has the sends among the operations */
@@ -72,24 +72,23 @@ function lineOf({ time, host }: Pick<OutputLine, 'time' | 'host'>, text: string,
 /**
  * Lists all writes, but only the reads that contain a record id. Those reveal races, whereas most others are polling.
  */
-function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): PageOutput {
-  const queries = queriesIn(timeline, trace)
-  const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
-  const wanted = queries.filter(({ data }) => isWriteStatement(data) || idsIn(data.sql).length > 0)
-  // Finding the end of a transaction is slow, so it is done only for the lines that are kept.
+function databaseLines(run: ObservedRun, focus: Focus): PageOutput {
+  const { timeline, trace } = run
+  const wanted = attemptLog(run).attempts.filter(
+    ({ query, isWrite }) => query !== undefined && (isWrite || idsIn(query.data.sql).length > 0),
+  )
   const { lines, omitted } = nearest(
-    wanted.map(query => ({ time: query.event.time, query })),
+    wanted.map(attempt => ({ time: attempt.event.time, attempt })),
     focus,
   )
-  const ofServices = lines.map(({ query }): OutputLine => {
-    const { event, data, end } = query
-    if (!isWriteStatement(data)) {
+  const ofServices = lines.map(({ attempt: { query, isWrite, outcome = '', settledIndex } }): OutputLine => {
+    const { event, data, end } = query!
+    if (!isWrite) {
       const { result = '', error = null } = end?.data ?? {}
       return { ...lineOf(event, result === '' ? data.sql : `${data.sql} → ${result}`, focus), failure: error ?? '' }
     }
-    const effect = effectOf(query, queries, losses)
     const line = lineOf(event, rowText(data.sql), focus)
-    return { ...line, failure: failureOf(effect), endedAt: effect.last.end?.event.time ?? line.time }
+    return { ...line, failure: showInvisible(outcome), endedAt: timeline.events[settledIndex]!.time }
   })
   const ofScripts = observedEvents('database-written', 'database', timeline, trace).flatMap(({ event, data }) =>
     data.rows.map(({ key, previous, value }) =>
@@ -136,9 +135,6 @@ function nearest<T extends { readonly time: number }>(given: readonly T[], focus
   const from = Math.max(0, Math.min(before - MAX_LINES / 2, all.length - MAX_LINES))
   return { lines: all.slice(from, from + MAX_LINES), omitted: Math.max(0, all.length - MAX_LINES) }
 }
-
-const failureOf = ({ outcome, loss }: StatementEffect): string =>
-  loss === undefined ? showInvisible(outcome ?? '') : 'is lost in a power failure'
 
 /** Captures the columns, the values and the remaining clauses of an INSERT with one row of literals. */
 const ONE_ROW = /^insert (?:or ignore )?into [^(]+\(([^()]+)\) ?values ?\(((?:'(?:[^']|'')*'|[^'()])+)\)(.*)$/is

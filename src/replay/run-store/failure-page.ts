@@ -36,6 +36,7 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf, campaign?: string):
     time: story.find(({ isDecisive }) => isDecisive)?.time ?? timeline.end,
     id: subject?.id ?? '',
   }
+  const { writes } = run.continued?.trace === trace ? run.continued : run
   const page: PageData = {
     title: model.verdict.whatBroke,
     focus: subject?.record ?? (finding && placeOf(finding, timeline)) ?? null,
@@ -51,7 +52,7 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf, campaign?: string):
     whatIf: whatIf ?? null,
     involved: involvedParts(timeline, story, isOfUser),
     ...(userCode && {
-      user: { code: model.code ?? {}, ids: idsByOffset(history), ...userOutput(timeline, trace, near) },
+      user: { code: model.code ?? {}, ids: idsByOffset(history), ...userOutput({ timeline, trace, writes }, near) },
     }),
   }
   const packed = packPage(page, messageBodies(timeline, trace), pageLabels(model.hostLabels))

@@ -15,7 +15,7 @@ import { ServiceTrace } from '../story/service-trace.ts'
 afterEach(forgetSecrets)
 
 const callsIn = (trace: ColumnarTrace) =>
-  userOutput(buildTimeline(trace, { servers: [], faults: [] }), trace, { time: 0, id: '' }).calls.lines
+  userOutput({ timeline: buildTimeline(trace, { servers: [], faults: [] }), trace }, { time: 0, id: '' }).calls.lines
 
 /** The text below each call of a run, whose digests must not depend on the trace. */
 async function detailsOf(options: ServiceOptions): Promise<string[]> {

@@ -24,12 +24,20 @@ it('lists rows with the end of their transaction, and the log', () => {
     .query(7_000, 'client-3', 'DELETE FROM bills WHERE id = 1000018', 'DELETE 1')
     .observe(9_000, 'client-3', { kind: 'service-wrote', line: '{"level":50,"msg":"no bill for 1000017"}' })
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
-  const { rows, log } = userOutput(timeline, trace, { time: 0, id: '1000017' })
+  const { rows, log } = userOutput({ timeline, trace }, { time: 0, id: '1000017' })
   expect(rows.lines.map(row => [row.contents, row.endedAt, row.failure !== '', row.isOfRecord])).toEqual([
     ['bills: id=1000017', 6_000, true, true],
     ['DELETE FROM bills WHERE id = 1000018', 8_000, false, false],
   ])
   expect(log.lines).toMatchObject([{ time: 9_000, contents: 'ERROR no bill for 1000017', isOfRecord: true }])
+})
+
+it('marks a write that the record has as lost', () => {
+  const { trace } = new ServiceTrace().query(1_000, 'client-3', 'DELETE FROM bills', 'DELETE 1')
+  const timeline = buildTimeline(trace, { servers: [], faults: [] })
+  const writes = [{ kind: 'statement', ids: new Set<number>(), sink: 'table bills', fate: 'lost', row: 0 }] as const
+  const { rows } = userOutput({ timeline, trace, writes }, { time: 0, id: '' })
+  expect(rows.lines).toMatchObject([{ failure: expect.stringContaining('power failure') }])
 })
 
 it('shows a statement as a row only if it is one', () => {
