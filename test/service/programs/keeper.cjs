@@ -17,6 +17,25 @@ const stores = {
     const redis = new (require('ioredis'))(REDIS_URL).on('error', () => {})
     return id => redis.set(`order:${id}`, 1)
   },
+  mongodb() {
+    const { serialize, deserialize } = require('bson')
+    return async id => {
+      const updates = [{ q: { _id: id }, u: { $set: { isKept: true } }, upsert: true }]
+      const [header, body] = [Buffer.alloc(21), serialize({ update: 'orders', updates, $db: 'app' })]
+      header.writeInt32LE(header.length + body.length)
+      header.writeInt32LE(2013, 12)
+      const socket = require('node:net').connect(27017, 'mongodb')
+      socket.write(Buffer.concat([header, body]))
+      const response = await new Promise(resolve =>
+        socket
+          .on('data', resolve)
+          .on('error', () => {})
+          .on('close', () => resolve()),
+      )
+      socket.destroy()
+      if (response === undefined || deserialize(response.subarray(21)).ok !== 1) throw new Error('not stored')
+    }
+  },
   sqlite() {
     const database = new (require('node:sqlite').DatabaseSync)('orders.db')
     database.exec('CREATE TABLE IF NOT EXISTS orders (id integer PRIMARY KEY)')

@@ -76,7 +76,11 @@ export class MongodbProcess {
     this.state = state
     state.transactions.abortAll()
     state.cursors.kill()
-    machine.listen(sizeOf, client => ({ request: bytes => this.receive(client, bytes), closed() {} }))
+    machine.listen(sizeOf, client => {
+      // With too many clients, mongod closes a new connection without a response.
+      if (client.injected(['store-connect'], 'a new connection') !== undefined) client.close()
+      return { request: bytes => this.receive(client, bytes), closed() {} }
+    })
     machine.timer(TTL_PERIOD_US, () => this.expire())
   }
 

@@ -68,6 +68,7 @@ it.each<[string, Partial<ServiceOptions>, readonly string[]]>([
   ['http', {}, ['no-response']],
   ['sqlite', { sqlite: { file: 'orders.db' }, instances: 1 }, ['SQLITE_BUSY', 'SQLITE_IOERR']],
   ['redis', { redis: { results: ['order:*'] } }, ['conflict', 'unavailable', 'full', 'too-many-clients']],
+  ['mongodb', { mongodb: true }, ['unavailable', 'full', 'too-many-clients']],
   [
     'postgres',
     {
