@@ -67,6 +67,7 @@ function recordInput(runState: ServiceState): InputRecord {
     repeatedRecords: new Set(runState.repeatedEvents.copied.map(id => FIRST_ID + id)),
     outcomes: runState.stepOutcomes,
     ports: runState.loadBalancer.ports,
+    misdirected: runState.loadBalancer.misdirected,
     skippedCalls: runState.skippedCalls,
     broken: runState.brokenIds,
     unchecked: feeds?.uncheckedSteps ?? new Set(),

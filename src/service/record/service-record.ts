@@ -71,6 +71,8 @@ export interface InputRecord {
   readonly outcomes: readonly StepOutcome[]
   /** By program, the ports at which it has listened for HTTP. */
   readonly ports: ReadonlyMap<string, ReadonlySet<number>>
+  /** The ids of the requests that went to a wrong port, before the load balancer knew the right one. */
+  readonly misdirected: ReadonlySet<number>
   /** The operations of the `api` whose `request` function has skipped a call of the plan. */
   readonly skippedCalls: ReadonlySet<string>
   /** The ids of the steps that are malformed on purpose, that need no result, and that `recordSize` has enlarged. */

@@ -24,6 +24,8 @@ export class LoadBalancer {
   /** By route, the port that has accepted it, or else the one to try next. */
   private readonly chosen = new Map<string, { readonly port: number; readonly isKnown: boolean }>()
   private readonly turns = new Map<string, number>()
+  /** The requests whose port the definition does not state. */
+  private readonly guesses: { readonly id: number; readonly route: string; readonly port: number }[] = []
 
   /** @returns a function to call when the server is closed */
   add(listener: Listener): () => void {
@@ -52,6 +54,19 @@ export class LoadBalancer {
     const ports = [...this.ports.get(program)!]
     if (isAccepted(status)) this.chosen.set(route, { port, isKnown: true })
     else this.chosen.set(route, { port: ports[ports.indexOf(port) + 1] ?? ports[0]!, isKnown: false })
+  }
+
+  guessed(id: number, route: string, { port }: Listener): void {
+    this.guesses.push({ id, route, port })
+  }
+
+  /** The ids of the requests that went to another port than the one that has turned out to serve their route. */
+  get misdirected(): ReadonlySet<number> {
+    const wrong = this.guesses.filter(({ route, port }) => {
+      const chosen = this.chosen.get(route)
+      return chosen?.isKnown === true && chosen.port !== port
+    })
+    return new Set(wrong.map(({ id }) => id))
   }
 
   private portOf(program: string, route: string): number | undefined {

@@ -73,6 +73,7 @@ export class Caller {
       return undefined
     }
     const listener = to
+    if (port === undefined) balancer.guessed(id, balanced, listener)
     const message = makeMessage()
     const credentials = credentialsOfRun(this.context)
     // The body is input. Its credentials are those of samples, or values that the trial has made up.

@@ -11,14 +11,8 @@ function beforeFirstAccepted(requests: Requests): Requests {
   return requests.slice(0, Math.max(0, first))
 }
 
-/** Returns the ids of the requests that got a 503 from a starting instance, or may have tried a port for metrics. */
-export function earlyRequests({ requests, ports }: InputRecord): ReadonlySet<number> {
-  const otherPorts = Math.max(1, ...[...ports.values()].map(({ size }) => size)) - 1
+/** Returns the ids of the requests that got a 503 from a starting instance, or have tried a port for metrics. */
+export function earlyRequests({ requests, misdirected }: InputRecord): ReadonlySet<number> {
   const ofInstances = [...groupBy(requests, ({ host }) => host).values()].flatMap(beforeFirstAccepted)
-  const ofRoutes = [...groupBy(requests, ({ route }) => route).values()].map(beforeFirstAccepted)
-  const early = [
-    ...ofInstances.filter(({ response }) => response?.status === 503),
-    ...ofRoutes.flatMap(first => first.slice(0, otherPorts)),
-  ]
-  return new Set(early.map(({ id }) => id))
+  return new Set([...ofInstances.flatMap(({ id, response }) => (response?.status === 503 ? id : [])), ...misdirected])
 }

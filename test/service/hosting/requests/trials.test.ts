@@ -7,6 +7,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { RESPONDED } from '../../../../src/plan/service/request-kills.ts'
 import type { ServiceOptions } from '../../../../src/service/definition/definition.ts'
 import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
+import { FIRST_ID } from '../../../../src/service/side-effects.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { addSinkCounts, sinkCountsOf, sinkLines } from '../../../../src/trial/users/sink-counts.ts'
@@ -81,6 +82,13 @@ it('finds the port beside that of metrics, and gives `check` the responses', asy
 it('takes the response of the port for metrics for no refusal', LONG, async () => {
   const requests = [{ path: '/tickets', body: (id: number) => ({ ticketId: id, seat: 7 }) }]
   expect((await run(service('awaited', { requests }))).verdict).toBe('valid')
+})
+
+it('takes a first response at the right port for a refusal', LONG, async () => {
+  const first = FIRST_ID + planOf(service('awaited')).operations.find(({ f }) => f === 'request')!.id
+  const body = (id: number) => ({ ticketId: id, seat: id === first ? undefined : 7 })
+  const { verdict, results } = await run(service('awaited', { requests: [{ path: '/tickets', port: 8080, body }] }))
+  expect([verdict, JSON.stringify(results)]).toEqual(['unknown', expect.stringContaining('[400]')])
 })
 
 describe('a service with feeds and requests', LONG, () => {
