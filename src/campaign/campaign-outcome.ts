@@ -22,6 +22,8 @@ export interface CampaignOutcome {
   readonly withoutTrial?: readonly string[]
   /** The simulated services that have passed their trials, of which none was an experiment of their sweep. */
   readonly withoutExperiment?: readonly string[]
+  /** The workloads whose sweep has no experiment to run. They are not among `withoutExperiment`. */
+  readonly withEmptySweep?: readonly string[]
   /** Whether remedies name the options of `runTrials`, and not flags. */
   readonly isOfRunTrials?: boolean
   /** The settings in words; absent for merged shards. */

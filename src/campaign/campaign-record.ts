@@ -223,7 +223,7 @@ export class CampaignRecord {
       withOwnCheck: [...this.withOwnCheck],
       withoutTrial: ended === 'time' ? [] : untried,
       withoutExperiment: request.workloads
-        .filter(one => request.kafka === undefined && hasSweep(request, one))
+        .filter(one => !request.kafka && hasSweep(request, one) && !result.withEmptySweep?.includes(one.name))
         .map(({ name }) => name)
         .filter(name => result.workloads[name]?.invalid === 0 && !passes?.some(({ workload }) => workload === name)),
       ...(passes && { passes }),

@@ -1,12 +1,19 @@
 /** Tests how the results of its subjects decide the end of a campaign. */
-import { expect, it } from 'vitest'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
 import { warningLines } from '../../src/campaign/campaign-warnings.ts'
 import { lostTrial } from '../../src/campaign/subjects/simulation/executors/thread-executor.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { ACCEPTED_DAMAGE } from '../../workloads/user/damage/test-check.ts'
 import { TestOutput } from '../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../src/api/vitest/test-request.ts'
+import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
+
+afterAll(removeFolders)
 
 it.each([
   ['time', 'valid', ExitCode.NothingRun],
@@ -65,4 +72,33 @@ it.each<[{ checkers?: string[]; variant?: string; ofTrial?: string }, string[]]>
   const trial = lostTrial({ index: 0, seed: 's', workload: 'orders' }, '')
   record.add({ ...trial, verdict: 'valid', conditions: { runs, risks: [] } })
   expect((await record.finish(false, [])).withOwnCheck).toEqual(expected)
+})
+
+it.each([
+  [undefined, 1, ExitCode.Unknown],
+  [{ index: 0, of: 2 }, 2, ExitCode.Valid],
+  [{ index: 0, of: 2 }, 3, ExitCode.Unknown],
+])('gives the shard %j with %i tests of a check that accepts damage the exit code %i', async (shard, tests, code) => {
+  const output = new TestOutput()
+  const request = await testRequestOf({ workload: 'produce-consume', seeds: 6, report: false }, output)
+  const record = new CampaignRecord({ ...request, ...(shard && { shard }) }, [], output, false)
+  const accepting = { verdict: 'valid', marks: { [ACCEPTED_DAMAGE]: 5 } } as const
+  for (let nth = 0; nth < tests; nth++)
+    record.add({ ...lostTrial({ index: 2 * nth, seed: 's', workload: 'orders' }, ''), ...accepting })
+  expect(record.exitCode()).toBe(code)
+})
+
+it('asks for no further trials or faults if a module makes no request', LONG, async () => {
+  const cwd = emptyFolder()
+  writeFileSync(join(cwd, 'ids.mjs'), 'export default ({ name }) => async () => name + Math.random()')
+  writeFileSync(
+    join(cwd, 'trial.config.mjs'),
+    `import { defineService } from ${JSON.stringify(ENTRY)}
+    import fc from ${JSON.stringify(import.meta.resolve('fast-check'))}
+    const generator = fc.constant({ f: 'generate' })
+    export default { workloads: [defineService({ name: 'ids', entry: './ids.mjs', generator, checkers: ['unique-ids'] })] }`,
+  )
+  const { code, stdout } = await trial(cwd, ...'run ids --seed 1 --seeds 3 --jobs 1 --verbose'.split(' '))
+  expect([code, stdout]).toEqual([0, expect.not.stringMatching(/planned faults|incomplete|run all trials/)])
+  expect((await trial(cwd, ...'run ids --seed 1 --seeds 3 --jobs 1'.split(' '))).stdout).toContain('97 of the usual')
 })

@@ -174,6 +174,7 @@ const TRIAL = {
   scheduleLength: z.optional(count),
   isAfterSchedule: z.optional(z.boolean()),
   isBeforeLastRequired: z.optional(z.boolean()),
+  hasEmptySweep: z.optional(z.boolean()),
   hasProbes: z.optional(z.boolean()),
   countsFrom: z.optional(count),
   cause: z.optional(text),

@@ -91,6 +91,8 @@ export interface TrialSummary extends CampaignJob {
   readonly isAfterSchedule?: true
   /** True if the schedule has required trials after this one. Absent if all its trials are random. */
   readonly isBeforeLastRequired?: boolean
+  /** No fault of the sweep fits the workload, as when it makes no request. The first trial does not know that yet. */
+  readonly hasEmptySweep?: true
   /** The trial has run a share of the probes of a simulated service. */
   readonly hasProbes?: true
   /** Only of services and client libraries. */

@@ -149,9 +149,11 @@ function trialsLeftOut(outcome: CampaignOutcome): Fact[] {
 
 /** A workload of the user may have no sweep, or a whole one, and still lack trials of a default campaign. */
 function randomTrialsLeftOut(outcome: CampaignOutcome): Fact[] {
-  const { workloads, properties = {}, campaign } = outcome
+  const { workloads, properties = {}, withEmptySweep = [], campaign } = outcome
   const named = namingOf(outcome)
-  const own = Object.keys(workloads).filter(name => name in properties && findWorkload(name) === undefined)
+  const own = Object.keys(workloads).filter(
+    name => (name in properties && findWorkload(name) === undefined) || withEmptySweep.includes(name),
+  )
   if (own.length === 0 || own.some(name => faultsLeftOut(name, outcome).length > 0)) return []
   if (campaign.shard !== null) return [fact(`the trials of other shards (${named('shard')})`)]
   const left = DEFAULT_TRIALS - (campaign.trials ?? Infinity)

@@ -11,6 +11,7 @@ import { describeVariant, isCollisions, SEQUENCES, statedUpdatesLine, variantOff
 import { type ConditionTotals, unreachedBounds } from '../../plan/conditions/condition-totals.ts'
 import { conditionsText } from '../../plan/conditions/named-conditions.ts'
 import { joinShards } from '../../plan/sweep/join-shards.ts'
+import { refusesConnection } from '../../plan/sweep/refusals.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { checkedParts, sentParts } from '../../trial/users/sink-counts.ts'
@@ -40,6 +41,10 @@ export function gapsOf(name: string, outcome: CampaignOutcome): readonly Fact[] 
   const sweeps = processSweeps(outcome).filter(({ workload }) => workload === name)
   const isReal = sweeps.length > 0
   const isWhole = outcome.passes?.find(({ workload }) => workload === name)?.otherTrials !== undefined
+  // A module that makes no request never counts as busy, so no number of trials would close such a gap.
+  const isNeverBusy =
+    outcome.withEmptySweep?.includes(name) === true &&
+    Object.values(totals.faultsAtWork ?? {}).every(times => times === 0)
   const noRace = conditions?.unstatedUpdates?.length ? 'add the `variants` that follow' : NO_RACE
   const spared = isReal ? (joinShards(sweeps).programsWithoutFaults ?? []) : []
   const writes = writesThatNeverRan(code).map(describeWrite)
@@ -57,7 +62,7 @@ export function gapsOf(name: string, outcome: CampaignOutcome): readonly Fact[] 
     ...gap(spared, list => `faults in ${list}`, 'run all faults, with input for each program'),
     ...untriedFaults(
       sweepTablesOf(outcome).get(name),
-      isReal ? undefined : shownFaults(totals),
+      isReal || isNeverBusy ? undefined : shownFaults(totals),
       isWhole ? outcome.totals.trials : undefined,
       named,
     ),
@@ -120,10 +125,19 @@ export function untriedFaults(
     rows.flatMap(({ point, cells }) =>
       faults.flatMap((fault, at) => (cells[at]?.outcome === outcome ? `${fault} ${point}` : [])),
     )
+  const missed = withOutcome('missed')
+  const unconnected = missed.filter(text => refusesConnection(text.split(' ').at(-1)))
+  const unreached = missed.filter(text => !unconnected.includes(text))
   const weak = 'it may have hit a write whose loss would not show: add input in which each record changes a result'
   return [
     ...gap(untried, list => `faults ${list}`, remedy),
-    ...gap(withOutcome('missed'), String, 'it did not fire: add input that reaches that request', MAX_NAMED),
+    ...gap(unreached, String, 'it did not fire: add input that reaches that request', MAX_NAMED),
+    ...gap(
+      unconnected,
+      String,
+      'it did not fire: no new connection was opened, as when a pool has a spare one',
+      MAX_NAMED,
+    ),
     ...gap(withOutcome('weak'), list => `a loss by ${list}`, weak, MAX_NAMED),
   ]
 }

@@ -43,7 +43,7 @@ const OPERATIONS: Partial<Record<RefusalError, Refusal['operation']>> = {
 }
 
 /** Such an error refuses a new connection, so the experiment must first end the one that is in use. */
-export const refusesConnection = (error: RefusalError | undefined): boolean =>
+export const refusesConnection = (error: string | undefined): boolean =>
   error === 'too-many-connections' || error === 'too-many-clients'
 
 interface Circumstances {

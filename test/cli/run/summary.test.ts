@@ -109,6 +109,13 @@ it('advises against no flag, and leaves a declared role alone', async () => {
   expect(stdout).toContain('faults kill (run all trials, with the default faults)')
 })
 
+it('asks for no input if a refusal of new connections has met none', async () => {
+  const refusal = { ...KILL, round: 'refuse before redis SET a with too-many-clients', isInjected: false }
+  const { stdout } = await merged([{ pass: { ...SWEEP, tried: [KILL, refusal] } }], '--verbose')
+  expect(stdout.replace(/\s+/g, ' ')).toContain('with too-many-clients (it did not fire: no new connection was opened')
+  expect(stdout).not.toContain('add input')
+})
+
 it('calls a fault untried only if no trial has failed, since a failing trial may have had it', async () => {
   const valid = { marks: { 'at-work kill': 0 } }
   expect((await merged([valid])).stdout).toMatch(/not tested .*kill/)

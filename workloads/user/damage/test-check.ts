@@ -10,6 +10,12 @@ import { findingsOfCall } from '../scripts/run-check.ts'
 export const REJECTED_DAMAGE = 'check-rejected-damage'
 export const ACCEPTED_DAMAGE = 'check-accepted-damage'
 
+/**
+ * So many trials of a workload test its `check`. One could have too few results to show that the check can fail. They
+ * are chosen by their index, so that the verdict does not depend on the threads.
+ */
+export const TRIALS_THAT_TEST_CHECK = 3
+
 export type DamageMarks = { readonly [REJECTED_DAMAGE]?: number; readonly [ACCEPTED_DAMAGE]?: number }
 
 /** A count, and no time, so that every machine gives the same verdict. */

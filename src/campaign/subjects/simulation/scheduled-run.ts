@@ -23,6 +23,7 @@ export interface Scheduled {
   /** As in `TrialSummary`. */
   readonly scheduleLength: number | undefined
   readonly isBeforeLastRequired: boolean | undefined
+  readonly hasEmptySweep: boolean
   /** The index of the first trial after the first tier. It is undefined if the workload has no sweep. */
   readonly firstTierEnd: number | undefined
   /** The faults that the user has chosen fit no injection point. */
@@ -82,6 +83,7 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
       conditions !== undefined || hasSweptWork
         ? (isFirst && conditions !== undefined) || turn + 1 < required
         : undefined,
+    hasEmptySweep: isSwept(options, workload) && !hasSweptWork && !isFirst,
     firstTierEnd: isSwept(options, workload) ? turnsFor(work.firstTier.length, generate) * workloads : undefined,
     lacksFaults: isSwept(options, workload) && !hasSweptWork && !hasRandomTrials(generate),
     isFirstExperiment: faults !== undefined && faults === work.sweep[0],

@@ -1,7 +1,11 @@
 /** The stages of a simulated trial. `run-trial.ts` shows their order. */
 import type { Finding } from '../../../../checkers/contract.ts'
 import { coded, deriveVerdict, type UnknownReason } from '../../../../checkers/verdict.ts'
-import { ACCEPTED_DAMAGE, REJECTED_DAMAGE } from '../../../../workloads/user/damage/test-check.ts'
+import {
+  ACCEPTED_DAMAGE,
+  REJECTED_DAMAGE,
+  TRIALS_THAT_TEST_CHECK,
+} from '../../../../workloads/user/damage/test-check.ts'
 import { without } from '../../../base/without.ts'
 import { partsOf } from '../../../plan/conditions/needed-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../../../plan/conditions/with-conditions.ts'
@@ -39,16 +43,11 @@ import { type CheckedRun, type InvalidOutcome, type TrialRun, type TrialContext 
 import { followUpFields, outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 import { isService } from '../../../config/workload-kind.ts'
 
-/**
- * So many trials of a workload test its `check`. One could have too few results to show that the check can fail. They
- * are chosen by their index, so that the verdict does not depend on the threads.
- */
-const TRIALS_THAT_TEST_CHECK = 3
-
 export class TrialStages {
   readonly context: TrialContext
   /** It is known as soon as the trial is scheduled, even if a later stage throws. */
-  placeInSchedule: Pick<TrialSummary, 'scheduleLength' | 'isAfterSchedule' | 'isBeforeLastRequired'> = {}
+  placeInSchedule: Pick<TrialSummary, 'scheduleLength' | 'isAfterSchedule' | 'isBeforeLastRequired' | 'hasEmptySweep'> =
+    {}
   /** From the run that has tested the user's check, which need not be the one that represents the trial. */
   damageMarks: MarkCounts | undefined = undefined
   private testsCheck = false
@@ -66,9 +65,10 @@ export class TrialStages {
   /** @returns undefined if the campaign ends with its schedule, and the trial lies after it */
   async schedule(): Promise<Scheduled | undefined> {
     const scheduled = await scheduledRun(this.context)
-    const { turn, scheduleLength, isBeforeLastRequired } = scheduled
+    const { turn, scheduleLength, isBeforeLastRequired, hasEmptySweep } = scheduled
     this.testsCheck = turn < TRIALS_THAT_TEST_CHECK
     if (isBeforeLastRequired !== undefined) this.placeInSchedule = { isBeforeLastRequired }
+    if (hasEmptySweep) this.placeInSchedule = { ...this.placeInSchedule, hasEmptySweep }
     if (scheduleLength === undefined) return scheduled
     const isAfterSchedule = turn >= scheduleLength
     this.placeInSchedule = { ...this.placeInSchedule, scheduleLength, ...(isAfterSchedule && { isAfterSchedule }) }
