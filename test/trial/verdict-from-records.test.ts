@@ -72,18 +72,20 @@ async function simulatedTwice(define: () => SimulatedService, faults: ScenarioSt
   const references: { readonly kind: string; readonly record: RunRecord }[] = []
   let compared: { readonly trial: RunRecord; readonly runs: ControlRuns } | undefined
   let first: CheckResult | undefined
+  const noted = (runs: ControlRuns) =>
+    withRuns(runs, async (kind, run) => {
+      const record = await run()
+      references.push({ kind, record: frozenCopy(record) })
+      return record
+    })
   await runTrial(
     { ...plan, faults: [...plan.faults, ...kills] },
     {
       ...original,
+      beforeTrial: runs => original.beforeTrial(noted(runs)),
       compare(trial, runs) {
         compared = { trial: frozenCopy(trial), runs }
-        const noted = withRuns(runs, async (kind, run) => {
-          const record = await run()
-          references.push({ kind, record: frozenCopy(record) })
-          return record
-        })
-        return original.compare(trial, noted)
+        return original.compare(trial, noted(runs))
       },
       check: (trial, shown) => (first = original.check(trial, shown)),
     },

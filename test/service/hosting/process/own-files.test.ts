@@ -108,6 +108,8 @@ function user({ home = 'home', tmp, isolate, hasSetup = true }: Layout = {}) {
 /** A campaign with two runs: the baseline and its reference run. */
 const RUN = 'run --seed a --faults none --conditions none --allow-real-servers'.split(' ')
 const AFTER_SETUP = 'prepared mine mine mine mine mine mine'
+/** Those of the trial, the baseline and its repetition. */
+const STARTS = [AFTER_SETUP, AFTER_SETUP, AFTER_SETUP]
 const COPIED = /^warning: a: its processes run in a copy of \S+shop.* \(\d+ files, \d+ [KM]iB\), because (.*)/gm
 const whyCopied = (output: string): string => [...output.matchAll(COPIED)].map(([, why]) => why).join('\n')
 const mounting = (line: string): readonly string[] => ['sh', '-c', `${line} && exec "$@"`, 'sh']
@@ -159,7 +161,7 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
     const { code, output } = await trial(machine(), ...RUN)
     expect(code, output).toBe(0)
     expect(contents()).toEqual(before)
-    expect(starts()).toEqual([AFTER_SETUP, AFTER_SETUP])
+    expect(starts()).toEqual(STARTS)
     expect(whyCopied(output), output).toMatch(why)
     expect(readdirSync(tmpdir).filter(name => name.startsWith('trial-command'))).toEqual([])
   })
@@ -184,7 +186,7 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
     const before = contents()
     const { code, output } = await trial({ prefix: AS_USER }, ...RUN)
     expect(code, output).toBe(0)
-    expect([contents(), starts()]).toEqual([before, [AFTER_SETUP, AFTER_SETUP]])
+    expect([contents(), starts()]).toEqual([before, STARTS])
     expect(output.match(/^warning.*/gm)).toEqual([expect.stringContaining('large, are copied (3 files, 16 MiB)')])
   })
 
