@@ -97,7 +97,8 @@ it('writes a config that fails a service which flushes only when a record arrive
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringContaining("sinks: { 'host lake.example': {} }")])
   expect((await trial(cwd, 'doctor')).code).toBe(1)
   writeFileSync(join(cwd, 'main.js'), program({ before: `${before}; setInterval(flush, 1000)`, handler }))
-  expect((await trial(cwd, 'doctor')).code).toBe(0)
+  const fixed = await trial(cwd, 'doctor')
+  expect(fixed.code, fixed.stdout).toBe(0)
 })
 
 it('stays with the program of `npm start`, which skips most records as duplicates', LONG, async () => {

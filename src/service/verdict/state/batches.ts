@@ -7,6 +7,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import { itemsOf } from '../observation/rows.ts'
 import { changedValues, hasNoId, type RowDifference, rowsOf } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
+import type { TrialReferences } from '../trial-references.ts'
 
 interface ComparedSink {
   readonly sink: string
@@ -55,6 +56,20 @@ export async function explainBatches(
   const isUnchecked = method === undefined && (!sharesRows || comparer.hasOpaqueBatches(sink, trial))
   if (isLost || isUnchecked) comparer.forgetBatches(sink)
   return isUnchecked && !isLost ? () => true : ({ mayBeBatched }) => mayBeBatched === true
+}
+
+/**
+ * A timer that flushes a buffer groups the steps differently even in two serial runs, so that the sink's rows seem to
+ * vary, and no difference leads to `explainBatches`. If the runs agree on its items or sums, those are compared.
+ */
+export async function learnTimedBatches(comparer: SinkComparer, references: TrialReferences): Promise<void> {
+  for (const sink of comparer.sinksIn([references.trial]).filter(one => comparer.hasVaryingRows(one))) {
+    const atOnce = await references.atOnce()
+    if (atOnce === undefined) return
+    comparer.learnBatches(sink, await references.quick(), atOnce)
+    const { method } = comparer.modelOf(sink)
+    if (method !== 'items' && method !== 'sums') comparer.forgetBatches(sink)
+  }
 }
 
 /** A step without an id can join the batch of another step without changing the ids of that row. */

@@ -22,7 +22,7 @@ import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour, isAllowedLossOfStep } from '../acceptance/allowed-differences.ts'
-import { type MayBeBatched, explainBatches } from './batches.ts'
+import { type MayBeBatched, explainBatches, learnTimedBatches } from './batches.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { writersOf } from './state-evidence.ts'
@@ -120,6 +120,7 @@ class StateComparison implements ComparedState {
       const atOnce = this.noteIfFailed(await this.references.serial('at-once'))
       this.comparer.learnBatches(topic, await this.references.quick(), atOnce)
     }
+    await learnTimedBatches(this.comparer, this.references)
     // A run with an equal state is proof, whereas leaving out a column or a sink weakens the check. So the stages that
     // seek such a run come early, and among them the short runs come before the long ones.
     const stages = [
