@@ -82,7 +82,9 @@ describe('a service that begins at the end of a topic', LONG, () => {
 
 describe('late work', LONG, () => {
   it('is awaited, but a heartbeat is not', async () => {
-    const { verdict, results, virtualUs } = await calm(service('late heartbeat'))
+    // The heartbeat has the time, so its calls differ between any two runs.
+    const sinks = { 'POST http://mail.example/alive': { allowed: ['wrong-state'] } } as const
+    const { verdict, results, virtualUs } = await calm(service('late heartbeat', { sinks }))
     expect(verdict).toBe('valid')
     expect(sinkCountsOf(results)?.places).toMatchObject([{ reached: 4 }])
     expect(virtualUs).toBeLessThan(250_000_000)
