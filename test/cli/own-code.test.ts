@@ -63,7 +63,7 @@ describe('a plan that a wrong client failed', LONG, () => {
     const commands = outcomes.slice(0, 3).map(({ stdout }) => /^next: .*? (run .*)$/m.exec(stdout)?.[1])
     expect(commands).toEqual([undefined, 'run speaker --config fixed.config.ts', undefined])
     const [campaign] = await trials([{ cwd, args: [...commands[1]!.split(' '), ...QUICK] }])
-    expect(campaign!.code, campaign!.stderr).toBe(0)
+    expect(campaign!.code, campaign!.stdout + campaign!.stderr).toBe(0)
   })
 
   it('is refused with one that draws at random, with exit code 3 and the likely cause', () => {

@@ -8,7 +8,7 @@ export const speakerConfig = (word: string, library = LIBRARY): string => `
 import { defineConfig, defineWorkload } from ${JSON.stringify(library)}
 
 export const speaker = defineWorkload({
-  name: 'speaker', producers: 0, topics: [{ name: 'words', partitions: 1 }], checkers: [],
+  name: 'speaker', producers: 0, topics: [{ name: 'words', partitions: 1 }], checkers: [], narrowCheck: true,
   clients: {
     async speaker(context) {
       const producer = context.producer()

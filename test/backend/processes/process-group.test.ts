@@ -75,7 +75,8 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
   async function startHarness() {
     const folder = mkdtempSync(join(tmpdir(), 'harness-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
-    const file = join(folder, 'process-group.mjs')
+    // Compiled code finds its package by the folder `dist`.
+    const file = join(folder, 'dist', 'process-group.mjs')
     await build({ input: 'src/backend/processes/process-group.ts', platform: 'node', output: { file } })
     const opening = `const processes = await (await import(${JSON.stringify(file)})).Processes.open()`
     const script = `${opening}
@@ -88,7 +89,11 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
       spawn(process.execPath, ['--input-type=module', '-e', code], { env: { ...process.env, TMPDIR: folder } })
     const harness = node(script)
     onTestFinished(() => void harness.kill('SIGKILL'))
-    const line = await new Promise<string>(resolve => createInterface(harness.stdout).once('line', resolve))
+    const line = await new Promise<string>((resolve, reject) =>
+      createInterface(harness.stdout)
+        .once('line', resolve)
+        .once('close', () => reject(new Error('the harness has ended without starting its command'))),
+    )
     const [groups, kept, keeper] = JSON.parse(line) as [string, string, number]
     expect([living(groups), existsSync(kept)]).toEqual([3, true])
     return { harness, groups, kept, keeper, runAgain: () => once(node(`${opening}; await processes.close()`), 'close') }
