@@ -1,6 +1,6 @@
 /**
- * Each operation sends a note, and a consumer passes the notes on as WORK says. The first process ends after its third
- * operation and a rest. POSITION says where the next one begins.
+ * Each operation sends a note, and a consumer passes the notes on as WORK says. The first process rests after its third
+ * operation, until the test kills it. POSITION says where the next one begins.
  */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -31,7 +31,7 @@ export default async function open({ brokers, incarnation }) {
   let count = 0
   return async () => {
     await sleep(1_000)
-    if (incarnation === 0 && ++count > 3) await sleep(12_000).then(() => process.exit(1))
+    if (incarnation === 0 && ++count > 3) await sleep(60_000)
     const note = randomUUID()
     await send('notes', note)
     if (WORK === 'snapshots') await post([...notes, note].join())

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { defineService } from '../../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
+import { killOf } from '../../../../src/plan/sweep/experiment-faults.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { damageIn } from '../../../../src/trial/users/damage-risks.ts'
 import { planOfSeed } from '../../../../src/trial/users/scenario-trial.ts'
@@ -27,7 +28,10 @@ it.each([
     env: { POSITION, WORK },
   })
   const plan = await planOfSeed('a', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, workload)
-  const { verdict, results } = await runTrial({ ...plan, faults: [] }, workload)
+  const { client: host } = plan.operations.find(({ f }) => f === 'run')!
+  const kill = { id: 0, when: { at: 20_000_000 }, action: killOf({ host }) }
+  const timing = { ...plan.timing, chaosUs: 25_000_000 }
+  const { verdict, results } = await runTrial({ ...plan, timing, faults: [kill] }, workload)
   expect([verdict, damageIn(results)]).toMatchObject([
     'valid',
     isRisk ? [{ limit: 'rereadRecords', cause: POSITION }] : [],
