@@ -28,6 +28,10 @@ async function work(): Promise<void> {
   }
 }
 
+// The worker would keep the process alive without its consumer.
+consumer.on(consumer.events.CRASH, ({ payload }) => {
+  if (!payload.restart) process.exit(1)
+})
 await consumer.connect()
 await consumer.subscribe({ topic: process.env.JOBS_TOPIC ?? 'jobs', fromBeginning: true })
 await consumer.run({
