@@ -19,6 +19,8 @@ export interface RunSettings {
   readonly waitsForInput?: boolean
   /** The clients must recover as after a fault, although the run has none. */
   readonly testsRecovery?: boolean
+  /** The user's check runs at the end, although the run has no checkers. */
+  readonly runsUserCheck?: boolean
 }
 
 export class RunState<Settings extends RunSettings = RunSettings> {

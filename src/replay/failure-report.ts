@@ -22,6 +22,7 @@ import { isShipped } from '../../workloads/index.ts'
 import { guaranteeConfigOf } from '../backend/plan-guarantees.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
+import { hasSeenNewSteps } from '../trial/users/traced-references.ts'
 import { applyConditions } from '../plan/conditions/apply-conditions.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
@@ -223,7 +224,8 @@ export function describeRun(
 ): TracedRun {
   const { plan, token, expected, home = homeOf(workload, undefined), removed, followed } = request
   const finding = findingOf(request, ofTrial)
-  const continued = finding?.isBuiltIn === true ? request.continued : undefined
+  const continued =
+    finding && request.continued && hasSeenNewSteps(finding, request.continued) ? request.continued : undefined
   const result = continued ? { ...ofTrial, history: continued.history } : ofTrial
   const { trace = traceOfTrial, addedSteps = [], writes = request.writes } = continued ?? {}
   const subject = finding ?? request.subject ?? subjectWithoutFailure(plan, result)

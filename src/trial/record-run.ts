@@ -1,7 +1,7 @@
 /** Ends a run in its record, which is all that a workload's verdict knows of it. */
 import type { CheckedCluster } from './check-trial.ts'
 import type { RunTypes } from '../../workloads/contract.ts'
-import type { RunningTrial, RunOptions } from './running-trial.ts'
+import type { RunningTrial } from './running-trial.ts'
 import type { RunRecord } from '../../workloads/run-record.ts'
 import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import { asService } from '../../workloads/kinds.ts'
@@ -39,9 +39,10 @@ export function recordRun(trial: RunningTrial, cluster: CheckedCluster | undefin
 export async function withUserCheck(
   { workload, checkers, runState }: RunningTrial,
   record: RunRecord,
-  { testsCheck }: RunOptions,
+  { testsCheck }: { readonly testsCheck?: boolean | undefined },
 ): Promise<RunRecord> {
-  const isCheckable = record.isDrained && checkers.names.size > 0 && record.exceededLimit === undefined
+  const isWanted = checkers.names.size > 0 || runState.given.runsUserCheck === true
+  const isCheckable = record.isDrained && isWanted && record.exceededLimit === undefined
   return isCheckable && hasUserCode(workload)
     ? { ...record, userCheck: await workload.runUserCheck(record, runState, testsCheck) }
     : record

@@ -112,6 +112,30 @@ describe('a simulated service', () => {
     expect(outcome, reason).toMatchObject({ verdict, anomalies })
   })
 
+  it.each([
+    ['valid', {}],
+    ['invalid', { DROPS: '1' }],
+  ])('is %s by its own check of new steps, if it has refused all others', LONG, async (verdict, env) => {
+    const input: Partial<ServiceOptions> = {
+      entities: ENTITIES.entities,
+      writes: [{ name: 'shipped' }],
+      instances: 1,
+      defaultCheck: false,
+      *check({ requests, log }) {
+        const shipped = JSON.stringify(log)
+        for (const { id, response } of requests)
+          if (response?.status === 202 && !shipped.includes(`${id}`)) yield { anomaly: 'unshipped', title: `${id}` }
+      },
+    }
+    const { plan, workload, outcome, result, reason } = await tried(input, { OPEN_MS: '100000', ...env }, 1)
+    expect(result.history.filter(({ f, type }) => f === 'request' && type === 'ok')).toEqual([])
+    expect(outcome.verdict, reason).toBe(verdict)
+    if (verdict === 'valid') return
+    const { story, finding } = await traceRun({ plan, token: undefined, expected: result.digests }, workload)
+    expect(finding!.anomaly).toBe('unshipped')
+    expect(story.filter(({ text, time }) => text.includes(finding!.title) && time !== null)).not.toEqual([])
+  })
+
   it('fails for a request that it has kept back, although new steps would send it', LONG, async () => {
     const requests = [{ path: '/orders' }, { path: '/returns' }]
     const { outcome } = await tried({ ...SERVER, instances: 1, requests }, { OPEN_MS: '100000', KEEPS: '1' }, 1)

@@ -1,7 +1,7 @@
 /**
  * Checks whether a simulated service recovers, if it was still refusing requests or dead-lettering records at the end
  * of its trial, or had left records uncommitted. The trial is run again and then continued with new steps (requests and
- * records). A separate run keeps these steps out of the trial's history, and away from the user's check.
+ * records). A separate run keeps these steps out of the trial's history, which the user's check reads.
  */
 import { type Millis, msToUs } from '../../base/time.ts'
 import { learnBaseline, type ServiceBaseline } from '../verdict/baseline/baseline.ts'

@@ -5,6 +5,7 @@
 import type { StateCheck } from '../../../workloads/contract.ts'
 import { continuedRuns } from '../../../workloads/continued-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
+import type { ServiceRecord } from '../record/service-record.ts'
 import type { RunObservation } from '../verdict/observation/observation.ts'
 import { observeRun } from '../verdict/observation/observe-run.ts'
 import { whyRequestsFailed } from '../verdict/accounting/refused-steps.ts'
@@ -24,19 +25,25 @@ export async function compareContinuedTrial(
   { runs, references }: ReferenceSources,
   stateCheck: StateCheck | undefined,
 ): Promise<ServiceReferences['continued']> {
-  const { run, recoveryInput } = continuation
-  if (!run.isDrained) return undefined
-  // The user's `check` does not see the new steps, so it needs some input of the trial itself.
-  if (!(definition.defaultCheck || observed.gotInput) || !whyRequestsFailed(definition, trial.input, true))
-    return undefined
+  const { recoveryInput } = continuation
+  if (!continuation.run.isDrained || !whyRequestsFailed(definition, trial.input, true)) return undefined
+  // Unless the user's `check` sees the new steps, nothing checks what the service does with input that it accepts.
+  const runsUserCheck = !definition.defaultCheck && !observed.gotInput
   // New steps may send what the service has kept back, or overwrite a wrong row, and must not hide that.
-  if (hasFailed(definition, observed, comparison)) return undefined
+  if (hasFailed(definition, observed, comparison) || (runsUserCheck && !hasPassedUserCheck(definition, trial)))
+    return undefined
   const given: ServiceSettings = { recoveryInput }
+  const run = runsUserCheck ? await runs.again({ ...given, runsUserCheck }) : continuation.run
   const addedSteps = stepsOf(recoveryInput.series)
   const longer = observeRun(definition, run)
   const withAddedSteps = continuedRuns(runs, { given, addedSteps })
   const serialRuns = references.of(longer, withAddedSteps)
   return { run, given, addedSteps, comparison: await compareRun(definition, longer, serialRuns, stateCheck) }
+}
+
+function hasPassedUserCheck({ allowed }: ResolvedService, { userCheck }: ServiceRecord): boolean {
+  if (userCheck === undefined || 'error' in userCheck) return false
+  return userCheck.findings.every(({ anomaly }) => allowed.includes(anomaly))
 }
 
 function hasFailed(definition: ResolvedService, run: RunObservation, comparison: ServiceComparison | undefined) {

@@ -23,10 +23,10 @@ export function checkService(
   references: ServiceReferences,
 ): CheckResult {
   if (trial.input.wasSeededLate) return unknownResult(definition.name, coded('start-failed', SEEDED_LATE))
-  const { cluster, userCheck } = trial
   const { run, comparison } = references.continued ?? { run: trial, comparison: references.comparison }
-  // The checkers of the cluster and the user's check have run only on the trial itself.
-  const checked = { ...run, cluster, ...(userCheck && { userCheck }) }
+  const userCheck = run.userCheck ?? trial.userCheck
+  // The checkers of the cluster have run only on the trial itself.
+  const checked = { ...run, cluster: trial.cluster, ...(userCheck && { userCheck }) }
   const code = new KnownWrites(references.callsInCode).countsOf(trial.coverage.files, folder)
   const result = {
     ...serviceVerdict(definition, checked, { ...references, comparison }),

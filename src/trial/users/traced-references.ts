@@ -6,7 +6,7 @@ import { masked } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
-import type { RunningTrial, RunOptions } from '../running-trial.ts'
+import type { RunningTrial, RunOptions, TracedContinuation } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { controlRuns } from './control-runs.ts'
 import { isSimulatedService } from '../../config/workload-kind.ts'
@@ -27,20 +27,26 @@ export const needsReferences = ({ served }: Plan, { findings, drained }: TrialRe
   drained &&
   findings.some(one => one.isUsers && one.status === 'bad' && one.anomaly !== 'no-progress' && !callEvidenceOf(one))
 
+/** Whether the check that has made a finding has read the continued run instead of the trial. */
+export const hasSeenNewSteps = (
+  { isBuiltIn, isUsers }: TrialResult['findings'][number],
+  { hasUserCheck }: Pick<TracedContinuation, 'hasUserCheck'>,
+): boolean => isBuiltIn === true || (isUsers === true && hasUserCheck)
+
 export async function traceFurtherRuns(
   { plan, workload }: RunningTrial,
   { record, compared, result }: CheckedTrial,
   { references, onContinued }: RunOptions,
   run: Run,
 ): Promise<void> {
-  // Only the built-in checks see the new steps.
-  const isBuiltIn = result.findings.some(one => one.isBuiltIn === true && one.status === 'bad')
-  const continued = isBuiltIn ? compared?.continued : undefined
+  const hasUserCheck = compared?.continued?.run.userCheck !== undefined
+  const isOfNewSteps = result.findings.some(one => one.status === 'bad' && hasSeenNewSteps(one, { hasUserCheck }))
+  const continued = isOfNewSteps ? compared?.continued : undefined
   if (continued !== undefined && onContinued !== undefined) {
     const trace = new ColumnarTrace()
     const { record: longer } = await run(plan, workload, { trace, given: continued.given })
     const writes = recordedWrites(workload, longer)
-    onContinued({ history: masked(longer.history), writes, trace, addedSteps: continued.addedSteps })
+    onContinued({ history: masked(longer.history), writes, trace, addedSteps: continued.addedSteps, hasUserCheck })
   }
   if (references === undefined || !isSimulatedService(workload)) return
   const runs = controlRuns(plan, workload, async (other, given) => {
