@@ -34,7 +34,10 @@ function countError({ errorsWithoutFaults: errors }: UserState, sink: string, te
   errors.set(sink, { ...earlier, amount: earlier.amount + 1 })
 }
 
-/** Only the user can tell a mistake from an intended refusal, so the trial is unknown, and its findings still count. */
+/**
+ * Only the user can tell a mistake from an intended refusal, so the trial is unknown. Its findings still count, and the
+ * campaign goes on, since the other operations may show a violation.
+ */
 export function whyOperationFails(trial: UserRecord, references: SuiteReferences): UnknownVerdict | undefined {
   const { baselineErrors, withoutFaults, recovering } = references
   // A trial whose plan has no faults gets no reference runs, because it is one itself.
@@ -44,5 +47,5 @@ export function whyOperationFails(trial: UserRecord, references: SuiteReferences
   const reason =
     `in a run without faults, ${error.text}, ${count(error.amount, 'time')}. ` +
     'If that refusal is intended, write `throw new OperationFailed(reason)`, or with `context.record`, call `fail`'
-  return { ...coded('operation-error', reason), ...(error === baselineErrors?.[0] && { isHopeless: true }) }
+  return coded('operation-error', reason)
 }
