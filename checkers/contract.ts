@@ -228,6 +228,8 @@ export interface SinkCounts {
   readonly reads?: readonly string[]
   /** The lines that have set timers which were too long to wait for; absent: none. */
   readonly timers?: readonly string[]
+  /** The files of real processes that were not compared, each with the reason; absent: none. */
+  readonly unreadFiles?: readonly string[]
   /** All steps that were sent, by the exemption that they needed. The calls of an API are not among them. */
   readonly steps?: { readonly [Account in StepExemption | 'checked' | 'unexcused']?: number }
   /** The steps with the exemption `filtered`, by their sample or else their topic; absent: none. */

@@ -51,6 +51,7 @@ const sinkCountsSchema = z.object({
   unfed: z.optional(textsSchema),
   reads: z.optional(textsSchema),
   timers: z.optional(textsSchema),
+  unreadFiles: z.optional(textsSchema),
   steps: z.optional(countsSchema),
   copies: z.optional(count),
   records: count,

@@ -8,14 +8,12 @@ const TOPIC = /^[\w.-]{1,249}$/
 const NAMES =
   "write 'table NAME', 'collection NAME', 'key PATTERN', 'file PATTERN', 'topic NAME', 'host NAME' or 'POST http://HOST/PATH'"
 
-export function checkSinks({ sinks = {}, redis, command }: ServiceDefinition, refuse: Refuse): void {
+export function checkSinks({ sinks = {}, redis }: ServiceDefinition, refuse: Refuse): void {
   for (const [entry, { delivery }] of Object.entries(sinks)) {
     const { kind, name } = parseSink(entry)
     const isNamed = kind === 'call' ? ENDPOINT.test(name) : kind === 'topic' ? TOPIC.test(name) : name.trim() !== ''
     if (!isNamed) refuse(`has '${entry}' in \`sinks\`, which is not the name of a sink`, NAMES)
     if (kind === 'key' && redis === undefined) refuse(`has '${entry}' in \`sinks\`, but no Redis`, 'add `redis: true`')
-    if (kind === 'file' && command !== undefined)
-      refuse(`has '${entry}' in \`sinks\`, but the files of a \`command\` are not read`, 'remove it, or use an `entry`')
     if (delivery !== undefined && kind !== 'topic')
       refuse(
         `has \`delivery\` for the sink '${entry}', which is not a topic`,

@@ -1,6 +1,7 @@
 /**
- * Follows the files that the programs of a simulated run write, and reads them at its end. A file whose path has the id
- * of an input is one side effect. In any other file each line is one, and the files of all machines count as one sink.
+ * Follows the files that the programs of a simulated run write, and takes those that real processes have left. A file
+ * whose path has the id of an input is one side effect. In any other file each line is one, and the files of all
+ * machines count as one sink.
  */
 import { parseSink, sinkName } from '../../base/names/sink-name.ts'
 import type { Micros } from '../../base/time.ts'
@@ -19,9 +20,19 @@ export interface WrittenFile {
   readonly name: string
 }
 
-interface KnownFile extends WrittenFile {
+interface FileOfSink extends Pick<WrittenFile, 'name'> {
   readonly sink: string
   readonly isListed: boolean
+}
+
+/** A file of real processes at the end of their run, without secrets. Recordings store these field names. */
+export interface LeftFile extends FileOfSink {
+  readonly base64: string
+}
+
+interface KnownFile extends FileOfSink {
+  /** Returns undefined if the file is gone. */
+  read(): Uint8Array | undefined
 }
 
 export class ServiceFiles {
@@ -35,7 +46,8 @@ export class ServiceFiles {
    */
   wrote(file: WrittenFile, bytes: Uint8Array, time: Micros, entries: readonly string[]): SinkWrite | undefined {
     const key = `${file.disk.id} ${file.path}`
-    if (!this.files.has(key)) this.files.set(key, { ...file, ...sinkOf(file.name, entries) })
+    if (!this.files.has(key))
+      this.files.set(key, { name: file.name, ...sinkOfFile(file.name, entries), read: () => storedBytes(file) })
     const { sink, isListed } = this.files.get(key)!
     const write = { sink, ids: idsIn(`${file.name} ${Buffer.from(bytes).toString('latin1')}`), hasChanged: true, time }
     // An empty file is only a side effect if its path has an id.
@@ -43,6 +55,21 @@ export class ServiceFiles {
     if (isListed) return write
     this.unlistedWrites.push(write)
     return undefined
+  }
+
+  /**
+   * The writes of real processes are not seen, so each side effect with an id counts as one, at the end of the run.
+   * @returns these writes, if `sinks` lists the file
+   */
+  left({ base64, ...named }: LeftFile, time: Micros): readonly SinkWrite[] {
+    const file = { ...named, read: () => Buffer.from(base64, 'base64') }
+    this.files.set(String(this.files.size), file)
+    const all = effectsOf(file).map(({ sink, text }) => ({ sink, ids: idsIn(text), hasChanged: true, time }))
+    const withIds = all.filter(({ ids }) => ids.size > 0)
+    const writes = withIds.length > 0 ? withIds : all.slice(0, 1)
+    if (file.isListed) return writes
+    for (const write of writes) this.unlistedWrites.push(write)
+    return []
   }
 
   effects(which: 'listed' | 'unlisted'): readonly SideEffect[] {
@@ -53,16 +80,20 @@ export class ServiceFiles {
   }
 }
 
-function sinkOf(name: string, entries: readonly string[]): Pick<KnownFile, 'sink' | 'isListed'> {
+export function sinkOfFile(name: string, entries: readonly string[]): Pick<FileOfSink, 'sink' | 'isListed'> {
   const patterns = entries.map(parseSink).flatMap(entry => (entry.kind === 'file' ? entry.name : []))
   const [listed] = patterns.filter(pattern => matchesKey(pattern, name)).sort((a, b) => b.length - a.length)
   return { sink: sinkName('file', listed ?? patternOfKey(fromUtf8(name))), isListed: listed !== undefined }
 }
 
-function effectsOf({ disk, path, name, sink }: KnownFile): readonly SideEffect[] {
+function storedBytes({ disk, path }: WrittenFile): Uint8Array | undefined {
   const onDisk = path.slice(1)
-  if ((disk as FileSystem).kindOf(onDisk) !== 'file') return []
-  const bytes = disk.open(onDisk).stored()
+  return (disk as FileSystem).kindOf(onDisk) === 'file' ? disk.open(onDisk).stored() : undefined
+}
+
+function effectsOf({ name, sink, read }: KnownFile): readonly SideEffect[] {
+  const bytes = read()
+  if (bytes === undefined) return []
   const effect = (columns: Readonly<Record<string, unknown>>, part: string): SideEffect => {
     const { row, ...rest } = sideEffectOfRow(sink, { ...columns, path: name })
     return { ...rest, fields: row!, name: `${part}file ${name}` }

@@ -190,4 +190,6 @@ export interface RealTimeEnd {
 
   readonly stall?: Stall | undefined
   readonly commitWait?: CommitWait | undefined
+  /** The files that were not compared, each with the reason. */
+  readonly unreadFiles?: readonly string[] | undefined
 }

@@ -13,6 +13,8 @@ import type { Connections, RealProcesses } from '../../service/hosting/process/c
 import type { NetworkChoice } from '../../service/hosting/process/network/choose-network.ts'
 import { realProcesses } from '../../service/hosting/process/real-processes.ts'
 import { projectSecrets } from '../../service/hosting/secrets/project-secrets.ts'
+import { credentialsOfSession } from '../../service/hosting/secrets/run-credentials.ts'
+import type { LeftFiles } from '../../service/hosting/process/left-files.ts'
 import type { CommandService } from '../../service/hosting/workload/command-workload.ts'
 import type { InputBatch } from '../../plan/sweep/candidate.ts'
 import { hasLateFeeds } from './experiments/applied-conditions.ts'
@@ -56,6 +58,7 @@ export class LiveRun {
   connections: Connections = { used: new Set(), refused: [], refusedUsers: [] }
   private readonly processes: RealProcesses
   private readonly options: LiveOptions
+  private readonly sinks: CommandService['definition']['sinks']
   /** The feeds whose topics exist when the service starts. */
   private readonly initialFeeds: readonly string[]
   private readonly hasLateFeeds: boolean
@@ -65,6 +68,7 @@ export class LiveRun {
     const { feeds, network, baseline, note, speedsUpUntil = 0 } = options
     const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
     this.options = options
+    this.sinks = service.definition.sinks
     const served = servedPorts(service.definition, plan.operations)
     const readiness = hosts.map(host => {
       const { name, definition, hosts: programHosts } = programOn(programs, host)!
@@ -123,7 +127,7 @@ export class LiveRun {
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)
       await this.start()
       if ((feeds.length > 0 || cluster.takesRequests) && runner.canContinue) await work()
-      await runner.stop()
+      await runner.stop(() => this.leftFiles())
     } finally {
       signal?.removeEventListener('abort', interrupt)
       cluster.end()
@@ -142,6 +146,13 @@ export class LiveRun {
       note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
     )
     if (cluster.hasSeveralPrograms) await runner.startPrograms(baseline)
+  }
+
+  private leftFiles(): LeftFiles {
+    const { cluster, sinks } = this
+    const credentials = credentialsOfSession(cluster).masksOfAll()
+    const hide = (text: string): string => credentials.hideAlike(cluster.masks.hide(text))
+    return this.processes.leftFiles({ sinks, isInput: cluster.tracker.has, hide })
   }
 
   private lastOutput(): readonly string[] {

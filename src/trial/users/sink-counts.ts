@@ -37,7 +37,7 @@ export const sinkCountsOf = (results: readonly CheckResult[]): SinkCounts | unde
 /** The sum does not depend on the order in which trials end. */
 export function addSinkCounts(sum: SinkCounts | undefined, more: SinkCounts): SinkCounts {
   const all = [...(sum?.places ?? []), ...more.places]
-  const lists = (['unchecked', 'unfed', 'reads', 'timers'] as const)
+  const lists = (['unchecked', 'unfed', 'reads', 'timers', 'unreadFiles'] as const)
     .map(field => [field, [...new Set([...(sum?.[field] ?? []), ...(more[field] ?? [])])].sort()] as const)
     .filter(([, names]) => names.length > 0)
   const steps = ACCOUNTS.map(([code]) => [code, (sum?.steps?.[code] ?? 0) + (more.steps?.[code] ?? 0)] as const)
@@ -195,6 +195,7 @@ export function checkedParts(counts: SinkCounts): { checked: string[]; notChecke
       ...part('', unfedTopics(counts), ` (${UNFED}: if others write to it, add it to \`feeds\`)`),
       ...part('effects of ', counts.reads ?? [], ' (if such a call changes something, list it in `sinks`)'),
       ...part('work after the timer at ', counts.timers ?? [], ` (${SHORTEN_TIMER})`),
+      ...part('', counts.unreadFiles ?? []),
       ...part('ignored input of ', Object.keys(counts.filtered ?? {}), ' (it changes no compared value)'),
       ...uncomparedParts(state),
       ...part('a loss that a repeat hides in ', sinksWithoutIds(counts), ' (write the id of the input there)'),

@@ -28,10 +28,12 @@ async function store(id) {
 async function eachMessage({ partition, message }) {
   const { id } = JSON.parse(message.value)
   if (uses.has('uploads')) return void collected.push({ id, partition, offset: String(Number(message.offset) + 1) })
-  await store(id)
+  if (!uses.has('offline')) await store(id)
   if (uses.has('cache')) await redis.set(`customer:${id % 3}`, JSON.stringify({ at: Date.now() }), 'EX', 5)
   if (uses.has('points')) await redis.incrby(`points:${id}`, 10)
   if (uses.has('ledger')) appendFileSync('ledger.csv', `${id},10\n`)
+  if (uses.has('audit')) appendFileSync('audit.log', `${id} as ${process.env.API_TOKEN}\n`)
+  if (uses.has('journal')) appendFileSync('journal.db', `\0${id}`)
   if (uses.has('receipts')) {
     writeFileSync('next.tmp', `${id}\n10\n`)
     renameSync('next.tmp', `receipt-${id}.txt`)

@@ -9,6 +9,7 @@ import { basename, dirname, join } from 'node:path'
 import { runInside, seenBy, tool } from '../namespace/holder.ts'
 import { type Mount, type MountNamespace, mountPointsOf } from '../namespace/mounts.ts'
 import type { ParentNamespace } from '../namespace/parent-namespace.ts'
+import { type ChangedFile, filesBelow } from './changed-files.ts'
 import { entriesOf, ifReadable, isWithin, realPathOf } from './paths.ts'
 
 /** A larger file beside a mount point is read-only, because each run would have to copy it. */
@@ -43,6 +44,7 @@ export class Layer {
   readonly problem: string | undefined
   private readonly namespace: MountNamespace
   private readonly roots: readonly string[]
+  private readonly overlaid: readonly string[]
 
   /**
    * Mounts the overlays out of sight, since they would hide folders that later mounts need. `cover` puts them in place.
@@ -73,6 +75,7 @@ export class Layer {
     const parts = roots.flatMap(root => this.partsOf(root, mountPoints))
     for (const root of roots) mkdirSync(this.seen(this.staged(root)), { recursive: true })
     const folders = parts.filter(({ kind }) => kind !== 'file')
+    this.overlaid = folders.map(({ path }) => path)
     this.problem = namespace.tryToMount(folders.map(part => this.overlayOf(part, below)))
     const mounted = mountPointsOf(namespace.held.pid)
     const failed = parts.filter(({ path }) => !mounted.has(this.staged(path)))
@@ -92,6 +95,11 @@ export class Layer {
     this.namespace.mount(binds.map(([path, source]) => [source, this.staged(path), 'none', 'bind,X-mount.mkdir']))
     for (const root of roots.toSorted((a, b) => hidesLayer(a) - hidesLayer(b)))
       runInside(this.namespace.held, [tool('mount'), '--no-mtab', '--move', this.staged(root), root])
+  }
+
+  /** An overlay keeps each file that was opened for writing in its upper folder. */
+  changed(): readonly ChangedFile[] {
+    return this.overlaid.flatMap(path => filesBelow(this.seen(partFolder(this.folder, path, 'upper')), path))
   }
 
   /** A user namespace may not look under the mounts of the host, so it cannot have one overlay for a folder with any. */

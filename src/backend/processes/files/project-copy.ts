@@ -8,6 +8,7 @@ import { dirname, relative, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { TrialError } from '../../../base/trial-error.ts'
 import { FOLDER_PREFIX, lastingFolder } from '../process-group.ts'
+import { type ChangedFile, filesBelow } from './changed-files.ts'
 import { bytesText, CopySize, freeBytes } from './copy-size.ts'
 import { entriesOf, ifReadable, isOfProject, isWithin, realPathOf, stampOf, statOf, walk } from './paths.ts'
 
@@ -83,6 +84,11 @@ export class ProjectCopy {
       mkdirSync(dirname(this.folder + root), { recursive: true })
       await this.restorePath(root, signal)
     }
+  }
+
+  /** Lists the files that are not as `restore` has left them. */
+  changed(): readonly ChangedFile[] {
+    return filesBelow(this.folder, '').filter(({ path, stats }) => !this.stamps.get(path)?.endsWith(stampOf(stats)))
   }
 
   /** Lets the absolute paths of the project in a text lead into the copy. */

@@ -8,6 +8,7 @@ import { seenBy } from '../namespace/holder.ts'
 import { MountNamespace } from '../namespace/mounts.ts'
 import type { ParentNamespace } from '../namespace/parent-namespace.ts'
 import type { CommandOptions } from '../process-group.ts'
+import type { ChangedFile } from './changed-files.ts'
 import { CopySize } from './copy-size.ts'
 import { copyForeignFiles, currentCopies, findForeignFiles } from './foreign-files.ts'
 import { Layer, removeLayer, storeFor } from './layer.ts'
@@ -94,6 +95,16 @@ export class RunFiles {
       // Stack traces and messages should name the user's own files.
       onLine: line => options.onLine?.(line.replaceAll(copy.folder, '')),
     }
+  }
+
+  /** The folders in which `changed` finds every change. */
+  get covered(): readonly string[] {
+    return [...(this.project?.roots ?? []), ...(this.project?.layered ?? [])]
+  }
+
+  /** Lists what the processes have written to the layer or the copy. They must have exited. */
+  changed(): readonly ChangedFile[] {
+    return [...(this.layer?.changed() ?? []), ...(this.copy?.changed() ?? [])]
   }
 
   /** Keeps what the processes have written, until the harness ends. They must have exited. */

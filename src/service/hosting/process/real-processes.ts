@@ -20,6 +20,7 @@ import { archiveFolder, ClassArchive } from './class-archive.ts'
 import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
 import { DATABASES } from '../../../config/databases.ts'
 import { Launch } from './launch.ts'
+import { type FileReading, type LeftFiles, readLeftFiles } from './left-files.ts'
 import type { NetworkChoice } from './network/choose-network.ts'
 import { HostNetwork } from './network/host-network.ts'
 import { IsolatedNetwork } from './network/isolated-network.ts'
@@ -59,6 +60,7 @@ const MAX_KEPT_LINES = 200
 interface Instance {
   readonly machine: Machine
   readonly output: string[]
+  readonly disk: string
   process: RealProcess | undefined
 }
 
@@ -139,6 +141,11 @@ class Instances implements RealProcesses {
 
   output(host: string): readonly string[] {
     return this.instances.get(host)?.output ?? []
+  }
+
+  leftFiles(reading: FileReading): LeftFiles {
+    const disks = [...this.instances.values()].map(({ disk }) => disk)
+    return readLeftFiles({ folder: this.options.folder, files: this.files!, disks }, reading)
   }
 
   async close(): Promise<Connections> {
@@ -228,6 +235,6 @@ class Instances implements RealProcesses {
       isRegistry: url => isRegistry(url.hostname, portOf(url)),
       wrote: line => void (output.push(line) > MAX_KEPT_LINES && output.shift()),
     }
-    this.instances.set(host, { machine, output, process: undefined })
+    this.instances.set(host, { machine, output, disk: addresses.disk, process: undefined })
   }
 }

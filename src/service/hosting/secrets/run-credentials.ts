@@ -62,6 +62,11 @@ export class RunCredentials {
     return this.masks
   }
 
+  /** The masks for all credentials that this run has revealed so far. */
+  masksOfAll(): Masks {
+    return new Masks([...this.names].map(([value, name]) => [name, value]))
+  }
+
   /** The credentials of this run that stand in these texts, in any spelling that a report would mask. */
   heldBy(texts: Iterable<Buffer>): readonly Credential[] {
     if (this.names.size === 0) return []

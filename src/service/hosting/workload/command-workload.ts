@@ -93,8 +93,8 @@ export function commandWorkload(
       usual.restartsAfter(end.reason === CLEAN_EXIT || hasLateFeeds(end.facts) ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { runState } = context
-      const { faultFree, uncommitted, unknownReason, stall, commitWait } = runState.experiments
-      runState.realTimeEnd = { faultFree, uncommitted, unknownReason, stall, commitWait }
+      const { faultFree, uncommitted, unknownReason, stall, commitWait, unreadFiles } = runState.experiments
+      runState.realTimeEnd = { faultFree, uncommitted, unknownReason, stall, commitWait, unreadFiles }
       return workloadOf(learned(runState)).drain(context)
     },
     record(ended, runState) {
@@ -151,6 +151,9 @@ function apply(event: ExperimentEvent, runState: ServiceState): void {
     state.uncommitted = new Set(event.uncommitted)
     state.unknownReason = reasonIn({ reason: event.doubt, reasonCode: event.reasonCode })
     state.stall = event.stall
+    state.unreadFiles = event.unreadFiles
+    for (const file of event.files ?? [])
+      for (const write of runState.files.left(file, runState.traffic?.now() ?? 0)) runState.operationLog.writes.push(write)
   }
 }
 

@@ -9,6 +9,7 @@ import type { Stall } from '../../../../checkers/stall.ts'
 import type { ServiceComparison } from '../../verdict/comparison.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import type { ReasonCode } from '../../../../checkers/catalogue/reason-codes.ts'
+import type { LeftFile } from '../service-files.ts'
 import type { CommitWait } from '../../record/service-record.ts'
 
 /** The host name under which the runner's events are recorded, apart from those of the processes. */
@@ -43,6 +44,9 @@ export type ExperimentEvent =
       readonly doubt?: string
       readonly reasonCode?: ReasonCode | undefined
       readonly stall?: Stall
+      /** The files that hold results. Only the stored comparison depends on the others, so they are not recorded. */
+      readonly files?: readonly LeftFile[]
+      readonly unreadFiles?: readonly string[]
     }
   /** What the reference runs have shown. A replay starts no process, so it cannot make them again. */
   | { readonly comparison: ServiceComparison }
@@ -68,6 +72,7 @@ export class ExperimentState {
   )
   stall: Stall | undefined = undefined
   commitWait: CommitWait | undefined = undefined
+  unreadFiles: readonly string[] | undefined = undefined
   cuts = 0
   /**
    * When the runner injected its first fault, such as a connection reset. The nemesis does not know of these faults.

@@ -18,12 +18,14 @@ export function countSinks(checkedRun: CheckedRun, absences: readonly Absence[])
   const { definition, run, steps } = checkedRun
   const reads = groupCalls([run.unlistedReads ?? []]).map(withoutCredentials)
   const timers = (run.laterTimers ?? []).map(({ source }) => source)
+  const unreadFiles = run.realTime?.unreadFiles ?? []
   const requiredSteps = steps.filter(({ isRequired }) => isRequired)
   const unfed = topicsWithoutInput(checkedRun)
   const counts: Mutable<SinkCounts> = {
     ...(unfed.length > 0 && { unfed }),
     ...(reads.length > 0 && definition.defaultCheck && { reads }),
     ...(timers.length > 0 && { timers }),
+    ...(unreadFiles.length > 0 && definition.defaultCheck && { unreadFiles }),
     records: requiredSteps.length,
     places: countEachSink(checkedRun, requiredSteps, absences),
   }

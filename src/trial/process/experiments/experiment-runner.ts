@@ -37,6 +37,7 @@ import { EnvironmentChanges } from './environment-changes.ts'
 import type { UnknownReason } from '../../../../checkers/verdict.ts'
 import { labelOf } from '../../../service/hosting/injection/step-labels.ts'
 import { sendHeldSteps } from '../traffic/entity-steps.ts'
+import type { LeftFiles } from '../../../service/hosting/process/left-files.ts'
 import { awaitBaselineWork } from './baseline-waits.ts'
 
 export class ExperimentRunner {
@@ -307,7 +308,7 @@ export class ExperimentRunner {
   }
 
   /** Waits for late writes and stops the processes with SIGTERM. Only a write that is still missing then is lost. */
-  async stop(): Promise<void> {
+  async stop(readFiles: () => LeftFiles): Promise<void> {
     const { cluster } = this
     const { tracker, instances, trial } = cluster
     const ids = this.checkedIds
@@ -329,10 +330,19 @@ export class ExperimentRunner {
         'work-pending',
         `${count(unprocessed.length, 'record')} had neither all writes nor a committed offset at the end`,
       )
+    const files = this.takeFiles(readFiles())
     const { unknownReason: why, stall } = this
     // `doubt` is the key under which recordings store the reason for an unknown verdict.
     const unknown = why === undefined ? {} : { doubt: why.reason, reasonCode: why.reasonCode }
-    cluster.recordEvent({ uncommitted, ...unknown, ...(stall && { stall }) })
+    cluster.recordEvent({ uncommitted, ...unknown, ...(stall && { stall }), ...files })
+  }
+
+  /** @returns what a replay needs of them */
+  private takeFiles({ results, others, unread, problem }: LeftFiles) {
+    const { files, traffic } = this.cluster.trial.runState
+    if (problem !== undefined && this.definition.defaultCheck) this.waits.giveUp('unsupported', problem)
+    for (const file of others) files.left(file, traffic?.now() ?? 0)
+    return { ...(results.length > 0 && { files: results }), ...(unread.length > 0 && { unreadFiles: unread }) }
   }
 
   /**

@@ -1,0 +1,72 @@
+/** Tests which of the files that real processes leave are read, and which are not. */
+import { appendFileSync, mkdirSync, realpathSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { ProjectCopy } from '../../../../src/backend/processes/files/project-copy.ts'
+import { type FileReading, readLeftFiles } from '../../../../src/service/hosting/process/left-files.ts'
+import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
+
+afterAll(removeFolders)
+
+const LINE = '1000001,10\n'
+
+function diskWith(files: Readonly<Record<string, string>>): string {
+  const disk = emptyFolder()
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(disk, name), text)
+  return disk
+}
+
+const read = (disks: readonly string[], sinks: FileReading['sinks'] = {}, covered = ['/shop']) =>
+  readLeftFiles(
+    { folder: '/shop', files: { changed: () => [], covered }, disks },
+    { sinks, isInput: id => id === 1_000_001, hide: text => text.replaceAll('hunter2', '[KEY]') },
+  )
+
+it('a file needs the id of an input in its path or its text, unless it is a result', () => {
+  const binary = { 'state.sst': `\0${LINE}`, 'bill-1000001.pdf': '\0' }
+  const disk = diskWith({ ...binary, ledger: LINE, options: 'buffer=1048576\n', total: '10' })
+  const { results, others } = read([disk], { 'file {disk}/total': {} })
+  expect(others.map(({ sink }) => sink).sort()).toEqual(['file {disk}/bill-*.pdf', 'file {disk}/ledger'])
+  expect(results.map(({ name }) => name)).toEqual(['{disk}/total'])
+})
+
+it('no link is followed', () => {
+  const [real, disk] = [diskWith({ ledger: LINE }), emptyFolder()]
+  symlinkSync(real, join(disk, 'folder'))
+  symlinkSync(join(real, 'ledger'), join(disk, 'file'))
+  expect(read([disk, join(disk, 'folder')], { 'file {disk}/*': {} })).toMatchObject({ results: [], others: [] })
+})
+
+it('secrets are masked in the path and in the text', () => {
+  const { others } = read([diskWith({ hunter2: '1000001 hunter2' })])
+  expect(others).toMatchObject([{ name: '{disk}/[KEY]', base64: btoa('1000001 [KEY]') }])
+  expect(JSON.stringify(others)).not.toContain('hunter2')
+})
+
+it('a file that is too large is named, or leaves its result unknown', () => {
+  const disk = diskWith({ ledger: LINE.repeat(100) })
+  truncateSync(join(disk, 'ledger'), 9 * 2 ** 20)
+  expect(read([disk])).toMatchObject({ others: [], unread: [expect.stringMatching(/ledger \(at most 8 MiB/)] })
+  expect(read([disk], { 'file {disk}/ledger': {} }).problem).toContain('is a result, but was not compared')
+})
+
+it.each([
+  ['file ledger.csv', ['/shop'], false],
+  ['file ledger.csv', [], true],
+  ['file /tmp/ledger.csv', ['/shop'], true],
+  ['file {disk}/ledger.csv', [], false],
+])('the result %s with a layer for %j lies among the real files: %s', (sink, covered, isReal) => {
+  expect(read([], { [sink]: {} }, covered).problem !== undefined).toBe(isReal)
+})
+
+it('a copy of the project lists only what its latest run has changed', async () => {
+  const root = realpathSync(diskWith({ kept: LINE, ledger: LINE }))
+  const copy = await ProjectCopy.create({ roots: [root], aliases: [], isMounted: false })
+  await copy.restore()
+  appendFileSync(`${copy.folder}${root}/ledger`, LINE)
+  mkdirSync(`${copy.folder}${root}/out`)
+  writeFileSync(`${copy.folder}${root}/out/new`, LINE)
+  expect(copy.changed().map(({ path }) => path.slice(root.length)).sort()).toEqual(['/ledger', '/out/new'])
+  await copy.restore()
+  expect(copy.changed()).toEqual([])
+})

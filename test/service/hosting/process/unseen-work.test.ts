@@ -1,0 +1,75 @@
+/** Tests that a pass of real processes leaves out no work in files or Redis keys. */
+// @module-tag long
+import { existsSync, readFileSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { PACKAGE } from '../../../../src/base/package-folder.ts'
+import { filesIn, removeFolders, trial } from '../../../cli/run-cli.ts'
+import { configIn, installed, program } from '../../../init/projects.ts'
+
+afterAll(removeFolders)
+
+const MAIN = readFileSync(new URL('../../programs/side-work.cjs', import.meta.url), 'utf8')
+const TOKEN = 'DUMMYtoken0'
+const choiceFor = (sink: string): string => `'${sink}': {} or '${sink}': { role: 'bookkeeping' }`
+
+async function redeliver(USES: string, more: object = {}) {
+  const service = { name: 'shop', command: ['node', 'main.cjs'], env: { USES }, instances: 1, ...more }
+  const cwd = installed({
+    'main.cjs': `process.loadEnvFile()\n${MAIN}`,
+    '.env': `API_TOKEN=${TOKEN}\n`,
+    'trial.config.ts': `import { defineService } from 'kafka-trial'
+      export default { workloads: [defineService(${JSON.stringify({ ...service, feeds: [{ name: 'orders', partitions: 1 }] })})] }`,
+  })
+  symlinkSync(join(PACKAGE, 'node_modules/ioredis'), join(cwd, 'node_modules/ioredis'))
+  const { code, stdout, stderr } = await trial(cwd, 'run', '--jobs', '1', '--scenario', 'kill before OffsetCommit')
+  return { cwd, code, output: (stdout + stderr).replace(/\s+/g, ' ') }
+}
+
+it('a ledger and a counter that a redelivery writes again leave the trial unknown, unlike a cache', async () => {
+  const { cwd, code, output } = await redeliver('ledger points cache', { redis: true })
+  expect(output).toContain(choiceFor('key points:*'))
+  expect(output).toContain(choiceFor('file ledger.csv'))
+  expect(output).not.toContain('key customer')
+  expect([code, existsSync(join(cwd, 'ledger.csv'))]).toEqual([2, false])
+})
+
+it('a listed file fails, also in the replay of its recording, which has no secret', async () => {
+  const { cwd, code, output } = await redeliver('audit', { sinks: { 'file audit.log': {} } })
+  expect([code, output]).toEqual([1, expect.stringMatching(/handled-twice.*file audit\.log/)])
+  const replay = await trial(cwd, 'replay', /reports\/\S+?(?=\/report\.html)/.exec(output)![0])
+  expect([replay.code, replay.stdout]).toEqual([1, expect.stringContaining('handled-twice')])
+  const stored = filesIn(join(cwd, 'reports')).map(file => readFileSync(join(cwd, 'reports', file), 'utf8'))
+  const files = stored.flatMap(text => [...text.matchAll(/"base64": ?"([^"]*)"/g)].map(match => atob(match[1]!)))
+  expect(files[0]).toContain('1000001 as [API_TOKEN]')
+  expect([output, ...stored, ...files].join()).not.toContain(TOKEN)
+})
+
+it('a file for each record passes, beside a declared log, a log without ids and binary state', async () => {
+  const sinks = { 'file audit.log': { role: 'bookkeeping' } }
+  const { code, output } = await redeliver('receipts audit starts journal', { sinks })
+  expect([code, output]).toEqual([0, expect.stringMatching(/values of .*file receipt-\*\.txt/)])
+  expect(output).not.toMatch(/starts\.log|journal\.db/)
+})
+
+it('a service that writes only files gets no fault, and so does not pass', async () => {
+  const { code, output } = await redeliver('offline ledger', { sinks: { 'file ledger.csv': {} } })
+  expect(code, output).toBe(2)
+})
+
+it('a pass without isolation says that files were not compared', async () => {
+  const { code, output } = await redeliver('ledger', { isolate: false })
+  expect([code, output]).toEqual([0, expect.stringMatching(/not tested.*files outside {disk} \(not compared/)])
+})
+
+it('`trial init` proposes the role of a log with ids', async () => {
+  const main = program({
+    brokers: "process.env.KAFKA_BROKERS.split(',')",
+    handler: `await fetch('http://labels.example/labels', { method: 'PUT', body: message.value })
+      require('node:fs').appendFileSync('app.log', Date.now() + ' ' + message.value + '\\n')`,
+  })
+  const cwd = installed({ 'main.js': main, 'parcel.json': '{ "id": "p-17" }' })
+  const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcel.json', '--', 'node', 'main.js')
+  expect(code, stdout + stderr).toBe(0)
+  expect(configIn(cwd)).toContain("'file app.log': { role: 'bookkeeping' }")
+})
