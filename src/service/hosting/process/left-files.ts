@@ -49,8 +49,11 @@ export interface LeftFiles {
 export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFiles {
   const { sinks, isInput, hide } = reading
   const hasInput = (text: string): boolean => [...idsIn(text)].some(isInput)
-  const [results, others]: [LeftFile[], LeftFile[]] = [[], []]
-  const unread = new Set(places.files.covered.length > 0 ? [] : [`files outside ${DISK} (not compared without isolation)`])
+  const results: LeftFile[] = []
+  const others: LeftFile[] = []
+  const unread = new Set(
+    places.files.covered.length > 0 ? [] : [`files outside ${DISK} (not compared without isolation)`],
+  )
   let problem: string | undefined
   let room = MAX_RUN_BYTES
   for (const file of namedFiles(places, reading)) {

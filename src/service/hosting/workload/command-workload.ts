@@ -153,7 +153,8 @@ function apply(event: ExperimentEvent, runState: ServiceState): void {
     state.stall = event.stall
     state.unreadFiles = event.unreadFiles
     for (const file of event.files ?? [])
-      for (const write of runState.files.left(file, runState.traffic?.now() ?? 0)) runState.operationLog.writes.push(write)
+      for (const write of runState.files.left(file, runState.traffic?.now() ?? 0))
+        runState.operationLog.writes.push(write)
   }
 }
 

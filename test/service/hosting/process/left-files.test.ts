@@ -8,6 +8,7 @@ import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 
 afterAll(removeFolders)
 
+const RESULT = { role: 'result' } as const
 const LINE = '1000001,10\n'
 
 function diskWith(files: Readonly<Record<string, string>>): string {
@@ -25,16 +26,17 @@ const read = (disks: readonly string[], sinks: FileReading['sinks'] = {}, covere
 it('a file needs the id of an input in its path or its text, unless it is a result', () => {
   const binary = { 'state.sst': `\0${LINE}`, 'bill-1000001.pdf': '\0' }
   const disk = diskWith({ ...binary, ledger: LINE, options: 'buffer=1048576\n', total: '10' })
-  const { results, others } = read([disk], { 'file {disk}/total': {} })
+  const { results, others } = read([disk], { 'file {disk}/total': RESULT })
   expect(others.map(({ sink }) => sink).sort()).toEqual(['file {disk}/bill-*.pdf', 'file {disk}/ledger'])
   expect(results.map(({ name }) => name)).toEqual(['{disk}/total'])
 })
 
 it('no link is followed', () => {
-  const [real, disk] = [diskWith({ ledger: LINE }), emptyFolder()]
+  const real = diskWith({ ledger: LINE })
+  const disk = emptyFolder()
   symlinkSync(real, join(disk, 'folder'))
   symlinkSync(join(real, 'ledger'), join(disk, 'file'))
-  expect(read([disk, join(disk, 'folder')], { 'file {disk}/*': {} })).toMatchObject({ results: [], others: [] })
+  expect(read([disk, join(disk, 'folder')], { 'file {disk}/*': RESULT })).toMatchObject({ results: [], others: [] })
 })
 
 it('secrets are masked in the path and in the text', () => {
@@ -47,7 +49,7 @@ it('a file that is too large is named, or leaves its result unknown', () => {
   const disk = diskWith({ ledger: LINE.repeat(100) })
   truncateSync(join(disk, 'ledger'), 9 * 2 ** 20)
   expect(read([disk])).toMatchObject({ others: [], unread: [expect.stringMatching(/ledger \(at most 8 MiB/)] })
-  expect(read([disk], { 'file {disk}/ledger': {} }).problem).toContain('is a result, but was not compared')
+  expect(read([disk], { 'file {disk}/ledger': RESULT }).problem).toContain('is a result, but was not compared')
 })
 
 it.each([
@@ -56,7 +58,7 @@ it.each([
   ['file /tmp/ledger.csv', ['/shop'], true],
   ['file {disk}/ledger.csv', [], false],
 ])('the result %s with a layer for %j lies among the real files: %s', (sink, covered, isReal) => {
-  expect(read([], { [sink]: {} }, covered).problem !== undefined).toBe(isReal)
+  expect(read([], { [sink]: RESULT }, covered).problem !== undefined).toBe(isReal)
 })
 
 it('a copy of the project lists only what its latest run has changed', async () => {
@@ -66,7 +68,12 @@ it('a copy of the project lists only what its latest run has changed', async () 
   appendFileSync(`${copy.folder}${root}/ledger`, LINE)
   mkdirSync(`${copy.folder}${root}/out`)
   writeFileSync(`${copy.folder}${root}/out/new`, LINE)
-  expect(copy.changed().map(({ path }) => path.slice(root.length)).sort()).toEqual(['/ledger', '/out/new'])
+  expect(
+    copy
+      .changed()
+      .map(({ path }) => path.slice(root.length))
+      .sort(),
+  ).toEqual(['/ledger', '/out/new'])
   await copy.restore()
   expect(copy.changed()).toEqual([])
 })

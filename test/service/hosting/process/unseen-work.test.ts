@@ -2,10 +2,11 @@
 // @module-tag long
 import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { filesIn, removeFolders, trial } from '../../../cli/run-cli.ts'
-import { configIn, installed, program } from '../../../init/projects.ts'
+import { installed, program, proposedIn } from '../../../init/projects.ts'
 
 afterAll(removeFolders)
 
@@ -39,7 +40,10 @@ it('a listed file fails, also in the replay of its recording, which has no secre
   expect([code, output]).toEqual([1, expect.stringMatching(/handled-twice.*file audit\.log/)])
   const replay = await trial(cwd, 'replay', /reports\/\S+?(?=\/report\.html)/.exec(output)![0])
   expect([replay.code, replay.stdout]).toEqual([1, expect.stringContaining('handled-twice')])
-  const stored = filesIn(join(cwd, 'reports')).map(file => readFileSync(join(cwd, 'reports', file), 'utf8'))
+  const stored = filesIn(join(cwd, 'reports')).map(file => {
+    const bytes = readFileSync(join(cwd, 'reports', file))
+    return String(file.endsWith('.gz') ? gunzipSync(bytes) : bytes)
+  })
   const files = stored.flatMap(text => [...text.matchAll(/"base64": ?"([^"]*)"/g)].map(match => atob(match[1]!)))
   expect(files[0]).toContain('1000001 as [API_TOKEN]')
   expect([output, ...stored, ...files].join()).not.toContain(TOKEN)
@@ -70,6 +74,6 @@ it('`trial init` proposes the role of a log with ids', async () => {
   })
   const cwd = installed({ 'main.js': main, 'parcel.json': '{ "id": "p-17" }' })
   const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcel.json', '--', 'node', 'main.js')
-  expect(code, stdout + stderr).toBe(0)
-  expect(configIn(cwd)).toContain("'file app.log': { role: 'bookkeeping' }")
+  expect(code, stdout + stderr).toBe(2)
+  expect(proposedIn(cwd)).toEqual([expect.stringContaining("'file app.log': { role: 'bookkeeping' }")])
 })
