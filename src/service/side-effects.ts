@@ -59,6 +59,8 @@ export interface SideEffect {
   readonly isReplaced?: true
   /** The `topic-partition` and offset of a record. */
   readonly position?: { readonly partition: string; readonly offset: number }
+  /** Identifies its file, if its order is known only among the side effects of that file. */
+  readonly file?: string
   /** When a host accepted the call. */
   readonly time?: Micros
   /** Set only for calls: the machine of the calling process, and the number of its earlier starts. */

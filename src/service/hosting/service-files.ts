@@ -31,6 +31,9 @@ export interface LeftFile extends FileOfSink {
 }
 
 interface KnownFile extends FileOfSink {
+  readonly key: string
+  /** Whether its writes were seen, so that the order in which the files were made is known. */
+  readonly isFollowed?: true
   /** Returns undefined if the file is gone. */
   read(): Uint8Array | undefined
 }
@@ -47,7 +50,13 @@ export class ServiceFiles {
   wrote(file: WrittenFile, bytes: Uint8Array, time: Micros, entries: readonly string[]): SinkWrite | undefined {
     const key = `${file.disk.id} ${file.path}`
     if (!this.files.has(key))
-      this.files.set(key, { name: file.name, ...sinkOfFile(file.name, entries), read: () => storedBytes(file) })
+      this.files.set(key, {
+        key,
+        name: file.name,
+        ...sinkOfFile(file.name, entries),
+        isFollowed: true,
+        read: () => storedBytes(file),
+      })
     const { sink, isListed } = this.files.get(key)!
     const write = { sink, ids: idsIn(`${file.name} ${Buffer.from(bytes).toString('latin1')}`), hasChanged: true, time }
     // An empty file is only a side effect if its path has an id.
@@ -62,8 +71,8 @@ export class ServiceFiles {
    * @returns these writes, if `sinks` lists the file
    */
   left({ base64, ...named }: LeftFile, time: Micros): readonly SinkWrite[] {
-    const file = { ...named, read: () => Buffer.from(base64, 'base64') }
-    this.files.set(String(this.files.size), file)
+    const file = { ...named, key: String(this.files.size), read: () => Buffer.from(base64, 'base64') }
+    this.files.set(file.key, file)
     const all = effectsOf(file).map(({ sink, text }) => ({ sink, ids: idsIn(text), hasChanged: true, time }))
     const withIds = all.filter(({ ids }) => ids.size > 0)
     const writes = withIds.length > 0 ? withIds : all.slice(0, 1)
@@ -91,12 +100,12 @@ function storedBytes({ disk, path }: WrittenFile): Uint8Array | undefined {
   return (disk as FileSystem).kindOf(onDisk) === 'file' ? disk.open(onDisk).stored() : undefined
 }
 
-function effectsOf({ name, sink, read }: KnownFile): readonly SideEffect[] {
+function effectsOf({ key, name, sink, isFollowed, read }: KnownFile): readonly SideEffect[] {
   const bytes = read()
   if (bytes === undefined) return []
   const effect = (columns: Readonly<Record<string, unknown>>, part: string): SideEffect => {
     const { row, ...rest } = sideEffectOfRow(sink, { ...columns, path: name })
-    return { ...rest, fields: row!, name: `${part}file ${name}` }
+    return { ...rest, fields: row!, name: `${part}file ${name}`, ...((part !== '' || !isFollowed) && { file: key }) }
   }
   if (!isText(bytes)) return [effect({ content: bytes }, '')]
   const text = Buffer.from(bytes).toString()

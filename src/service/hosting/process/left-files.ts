@@ -37,7 +37,7 @@ export interface FilePlaces {
 }
 
 export interface LeftFiles {
-  /** The files that `sinks` lists as results or dead letters, oldest first. */
+  /** The files that `sinks` lists as results or dead letters. */
   readonly results: readonly LeftFile[]
   readonly others: readonly LeftFile[]
   /** What was not read, as `not tested` names it. */
@@ -98,11 +98,8 @@ function namedFiles({ folder, files, disks }: FilePlaces, { sinks, hide }: FileR
   }
   return [...files.changed(), ...disks.flatMap(disk => filesBelow(disk, DISK))]
     .map(named)
-    .sort((a, b) => a.rank - b.rank || ageOf(a) - ageOf(b) || (a.name < b.name ? -1 : 1))
+    .sort((a, b) => a.rank - b.rank || (a.name < b.name ? -1 : 1))
 }
-
-/** Not every file system keeps the time of creation. */
-const ageOf = ({ stats }: ChangedFile): number => stats.birthtimeMs || stats.mtimeMs
 
 /** The head may end within a character, so only a zero decides here. */
 const isBinary = (head: Buffer | undefined): boolean => head?.includes(0) === true

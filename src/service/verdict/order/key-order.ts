@@ -77,8 +77,8 @@ export interface KeyOrder {
  */
 function effectsIn({ effects, rowWrites }: Written): readonly OrderedEffect[] {
   const sent = effects.flatMap(sideEffect => {
-    const { sink, name = '', text } = sideEffect
-    const scope = sink.startsWith('topic ') ? name.replace(/ at offset.*/, '') : sink
+    const { sink, name = '', text, file } = sideEffect
+    const scope = sink.startsWith('topic ') ? name.replace(/ at offset.*/, '') : (file ?? sink)
     return isStored(sink) ? [] : [{ sink, scope, ids: idsIn(text), sideEffect }]
   })
   const rows = writesOfRecords(rowWrites).flatMap(({ table, ids, time, hasChanged }) =>

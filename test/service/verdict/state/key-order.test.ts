@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Operation } from '../../../../src/history/operation.ts'
 import type { WithFeeds } from '../../../../src/service/definition/feeds/options.ts'
+import { ServiceFiles } from '../../../../src/service/hosting/service-files.ts'
 import type { SideEffect } from '../../../../src/service/side-effects.ts'
 import { checkKeyOrder } from '../../../../src/service/verdict/order/key-order.ts'
 import type { DrainedLog } from '../../../../workloads/user/scripts/finished-trial.ts'
@@ -56,6 +57,17 @@ it('the order check compares output records only within one partition', () => {
   expect(reordered([sent(2, 0), sent(1, 1)])).toEqual([])
   expect(reordered([sent(2, 0), sent(1, 0)])).toEqual([[1, 2]])
   expect(reordered([sent(2, 0), sent(1, 0), sent(1, 1)])).toEqual([])
+})
+
+it('the order check compares lines only within one file, and not the whole files of real processes', () => {
+  const left = (...given: readonly (readonly [name: string, text: string])[]) => {
+    const files = new ServiceFiles()
+    for (const [name, text] of given) files.left({ name, sink: 'file *', isListed: true, base64: btoa(text) }, 0)
+    return reordered(files.effects('listed'))
+  }
+  expect(left(['ledger', '1000002 a\n1000001 a'])).toEqual([[1, 2]])
+  expect(left(['ledger', '1000001 a\n1000003 a'], ['ledger', '1000002 a'])).toEqual([])
+  expect(left(['1000002', 'a'], ['1000001', 'a'])).toEqual([])
 })
 
 it.each([
