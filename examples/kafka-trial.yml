@@ -14,7 +14,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version-file: package.json
           cache: npm
       - run: npm ci
       - name: Cache the result of PostgreSQL's initdb

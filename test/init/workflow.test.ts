@@ -36,7 +36,8 @@ const managedBy = (packageManager: string): Files => ({ 'package.json': JSON.str
 
 it('is the example of the manual for npm', () => {
   const example = readFileSync(join(PACKAGE, 'examples/kafka-trial.yml'), 'utf8')
-  expect(workflowIn({ 'package-lock.json': '{}' }, { pglite: PGLITE }).text).toBe(example)
+  const files = { 'package.json': '{ "engines": { "node": ">=22.18" } }', 'package-lock.json': '{}' }
+  expect(workflowIn(files, { pglite: PGLITE }).text).toBe(example)
 })
 
 it.each<[Files, object]>([
