@@ -1,4 +1,4 @@
-/** Finds and reads the files that the processes of a run have written, in folders of the harness. It follows no link. */
+/** Finds and reads the files that the processes of a run have written. It follows no link. */
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs'
 import { entriesOf, ifReadable, statOf } from './paths.ts'
 
@@ -30,4 +30,12 @@ export function readChanged({ stored, stats }: ChangedFile, maxBytes: number): B
       closeSync(descriptor)
     }
   })
+}
+
+/** Returns the contents of the user's own file, if the processes have left them at the start of `bytes`. */
+export function keptStartOf({ path }: ChangedFile, bytes: Buffer): Buffer | undefined {
+  const stats = path.startsWith('/') ? statOf(path) : undefined
+  if (stats?.isFile() !== true || stats.size === 0 || stats.size > bytes.length) return undefined
+  const original = readChanged({ path, stored: path, stats }, stats.size)
+  return original?.equals(bytes.subarray(0, original.length)) === true ? original : undefined
 }

@@ -4,7 +4,12 @@
  * which leaves out caches and the binary state of embedded databases.
  */
 import { relative, resolve } from 'node:path'
-import { type ChangedFile, filesBelow, readChanged } from '../../../backend/processes/files/changed-files.ts'
+import {
+  type ChangedFile,
+  filesBelow,
+  keptStartOf,
+  readChanged,
+} from '../../../backend/processes/files/changed-files.ts'
 import { bytesText } from '../../../backend/processes/files/copy-size.ts'
 import { isWithin, realPathOf } from '../../../backend/processes/files/paths.ts'
 import type { RunFiles } from '../../../backend/processes/files/run-files.ts'
@@ -68,7 +73,14 @@ export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFil
       continue
     }
     room -= bytes.length
-    const text = bytes.toString('latin1')
+    // What the user's own file holds is no result, and must stay out of the recording.
+    const old = (isResult && !hasInput(name) && keptStartOf(file, bytes)?.toString('latin1')) || ''
+    if (hasInput(old)) {
+      problem ??= `${sink} is a result, but your own ${name} already has the id of an input. Move that file away`
+      continue
+    }
+    if (old !== '' && old.length === bytes.length) continue
+    const text = bytes.toString('latin1', old.lastIndexOf('\n') + 1)
     if (!isWanted && !(isText(bytes) && hasInput(text))) continue
     const base64 = Buffer.from(hide(text), 'latin1').toString('base64')
     ;(isResult ? results : others).push({ name, sink, isListed, base64 })

@@ -2,6 +2,7 @@
 import { appendFileSync, mkdirSync, realpathSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { filesBelow } from '../../../../src/backend/processes/files/changed-files.ts'
 import { ProjectCopy } from '../../../../src/backend/processes/files/project-copy.ts'
 import { type FileReading, readLeftFiles } from '../../../../src/service/hosting/process/left-files.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
@@ -59,6 +60,31 @@ it.each([
   ['file {disk}/ledger.csv', [], false],
 ])('the result %s with a layer for %j lies among the real files: %s', (sink, covered, isReal) => {
   expect(read([], { [sink]: RESULT }, covered).problem !== undefined).toBe(isReal)
+})
+
+function readChange(original: string, changed: string, name = 'ledger') {
+  const folder = realpathSync(diskWith({ [name]: original }))
+  const files = { changed: () => filesBelow(diskWith({ [name]: changed }), folder), covered: [folder] }
+  const { results, problem } = readLeftFiles(
+    { folder, files, disks: [] },
+    { sinks: { 'file *': RESULT }, isInput: id => id === 1_000_001, hide: text => text },
+  )
+  return { texts: results.map(({ base64 }) => atob(base64)), problem }
+}
+
+it.each([
+  ['Jane,40\n', `Jane,40\n${LINE}`, [LINE]],
+  ['Jane,40', 'Jane,40', []],
+  ['1', '10', ['10']],
+  ['1000001,99\n', LINE, [LINE]],
+])('of a real file with %j that ends with %j, the result is %j', (original, changed, texts) => {
+  expect(readChange(original, changed)).toEqual({ texts, problem: undefined })
+})
+
+it('old lines with the id of an input neither repeat a result nor stand for it', () => {
+  const unknown = { texts: [], problem: expect.stringContaining('your own ledger already has the id of an input') }
+  expect([readChange(LINE, LINE + LINE), readChange(LINE, LINE)]).toEqual([unknown, unknown])
+  expect(readChange(LINE, LINE, 'bill-1000001')).toEqual({ texts: [LINE], problem: undefined })
 })
 
 it('a copy of the project lists only what its latest run has changed', async () => {

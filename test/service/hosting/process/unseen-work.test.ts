@@ -18,6 +18,7 @@ async function redeliver(USES: string, more: object = {}) {
   const service = { name: 'shop', command: ['node', 'main.cjs'], env: { USES }, instances: 1, ...more }
   const cwd = installed({
     'main.cjs': `process.loadEnvFile()\n${MAIN}`,
+    'audit.log': 'Jane has paid\n',
     '.env': `API_TOKEN=${TOKEN}\n`,
     'trial.config.ts': `import { defineService } from 'kafka-trial'
       export default { workloads: [defineService(${JSON.stringify({ ...service, feeds: [{ name: 'orders', partitions: 1 }] })})] }`,
@@ -47,6 +48,7 @@ it('a listed file fails, also in the replay of its recording, which has no secre
   const files = stored.flatMap(text => [...text.matchAll(/"base64": ?"([^"]*)"/g)].map(match => atob(match[1]!)))
   expect(files[0]).toContain('1000001 as [API_TOKEN]')
   expect([output, ...stored, ...files].join()).not.toContain(TOKEN)
+  expect(files.join()).not.toContain('Jane')
 })
 
 it('a file for each record passes, beside a declared log, a log without ids and binary state', async () => {
