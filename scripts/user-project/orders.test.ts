@@ -1,6 +1,7 @@
 /** Test suite of a user, for the workloads of `examples/trial.config.ts`. */
 import { expect, it } from 'vitest'
 import { replayToken, runTrials } from 'kafka-trial/vitest'
+import { careless, ordersToDatabase } from './trial.config.ts'
 
 it('finds nothing wrong with a right consumer', async () => {
   expect((await runTrials({ workload: ordersToDatabase, seeds: 5 })).trials).toBe(5)
