@@ -3,7 +3,7 @@ import 'reflect-metadata'
 import { Controller, Module, type OnApplicationShutdown } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
 import { Ctx, EventPattern, KafkaContext, type MicroserviceOptions, Payload, Transport } from '@nestjs/microservices'
-import type { Order } from '../../../../src/service/databases/stores/bridge-messages.ts'
+import { closeDatabase, writeBill, type Order } from './bills.ts'
 
 @Controller()
 class Orders implements OnApplicationShutdown {

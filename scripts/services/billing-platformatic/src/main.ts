@@ -1,6 +1,6 @@
 /** Writes a bill for each order, with @platformatic/kafka. */
 import { Consumer, jsonDeserializer, stringDeserializer } from '@platformatic/kafka'
-import type { Order } from '../../../../src/service/databases/stores/bridge-messages.ts'
+import { closeDatabase, writeBill, type Order } from './bills.ts'
 
 const consumer = new Consumer({
   clientId: 'billing',
