@@ -1,7 +1,7 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import { ACCEPTED_DAMAGE, REJECTED_DAMAGE, TRIALS_THAT_TEST_CHECK } from '../../workloads/user/damage/test-check.ts'
+import { ACCEPTED_DAMAGE, REJECTED_DAMAGE } from '../../workloads/user/damage/test-check.ts'
 import { NO_WRITE } from '../trial/coverage/acknowledged-writes.ts'
 import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from './subjects/totals.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
@@ -47,8 +47,6 @@ export class CampaignTally {
   private readonly sweeps = new Map<string, SweepTally>()
   /** By workload: the trials at a bound that have not failed. They say nothing about the chosen faults. */
   private readonly atBounds = new Map<string, number>()
-  /** By workload: the trials whose check has accepted every damage. */
-  private readonly accepting = new Map<string, number>()
   private readonly withEmptySweep = new Set<string>()
   private readonly unknownTrials: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
@@ -95,7 +93,6 @@ export class CampaignTally {
     this.sweeps.get(workload)!.add(trial)
     if (trial.choice?.scenario !== undefined && failure === undefined)
       this.atBounds.set(workload, (this.atBounds.get(workload) ?? 0) + 1)
-    if (ACCEPTED_DAMAGE in trial.marks) this.accepting.set(workload, (this.accepting.get(workload) ?? 0) + 1)
     if (trial.hasEmptySweep) this.withEmptySweep.add(workload)
     if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
     this.mistake ??= trial.mistake && { ...trial.mistake, seed: seedOf(trial) }
@@ -202,9 +199,6 @@ export class CampaignTally {
     return [...this.workloads].flatMap(([name, { marks, invalid }]) => {
       const accepted = marks[ACCEPTED_DAMAGE]
       if (accepted === undefined || REJECTED_DAMAGE in marks || invalid > 0) return []
-      // Another shard may have the simulated trial that shows a failure of the check, so `trial merge` decides.
-      const isSimulated = this.passes.every(({ workload }) => workload !== name)
-      if (this.isShard && isSimulated && (this.accepting.get(name) ?? 0) < TRIALS_THAT_TEST_CHECK) return []
       const copies = count(accepted, 'copy', 'copies')
       return coded(
         'check-accepts-damage',

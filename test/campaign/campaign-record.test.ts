@@ -74,18 +74,13 @@ it.each<[{ checkers?: string[]; variant?: string; ofTrial?: string }, string[]]>
   expect((await record.finish(false, [])).withOwnCheck).toEqual(expected)
 })
 
-it.each([
-  [undefined, 1, ExitCode.Unknown],
-  [{ index: 0, of: 2 }, 2, ExitCode.Valid],
-  [{ index: 0, of: 2 }, 3, ExitCode.Unknown],
-])('gives the shard %j with %i tests of a check that accepts damage the exit code %i', async (shard, tests, code) => {
+it.each([undefined, { index: 0, of: 2 }])('is unknown if a check accepts all damage in the shard %j', async shard => {
   const output = new TestOutput()
   const request = await testRequestOf({ workload: 'produce-consume', seeds: 6, report: false }, output)
   const record = new CampaignRecord({ ...request, ...(shard && { shard }) }, [], output, false)
   const accepting = { verdict: 'valid', marks: { [ACCEPTED_DAMAGE]: 5 } } as const
-  for (let nth = 0; nth < tests; nth++)
-    record.add({ ...lostTrial({ index: 2 * nth, seed: 's', workload: 'orders' }, ''), ...accepting })
-  expect(record.exitCode()).toBe(code)
+  record.add({ ...lostTrial({ index: 0, seed: 's', workload: 'orders' }, ''), ...accepting })
+  expect(record.exitCode()).toBe(ExitCode.Unknown)
 })
 
 it('asks for no further trials or faults if a module makes no request', LONG, async () => {
@@ -96,7 +91,8 @@ it('asks for no further trials or faults if a module makes no request', LONG, as
     `import { defineService } from ${JSON.stringify(ENTRY)}
     import fc from ${JSON.stringify(import.meta.resolve('fast-check'))}
     const generator = fc.constant({ f: 'generate' })
-    export default { workloads: [defineService({ name: 'ids', entry: './ids.mjs', generator, checkers: ['unique-ids'] })] }`,
+    const ids = defineService({ name: 'ids', entry: './ids.mjs', generator, checkers: ['unique-ids'] })
+    export default { workloads: [ids] }`,
   )
   const { code, stdout } = await trial(cwd, ...'run ids --seed 1 --seeds 3 --jobs 1 --verbose'.split(' '))
   expect([code, stdout]).toEqual([0, expect.not.stringMatching(/planned faults|incomplete|run all trials/)])
