@@ -108,7 +108,7 @@ function user({ home = 'home', tmp, isolate, hasSetup = true }: Layout = {}) {
 /** A campaign with two runs: the baseline and its reference run. */
 const RUN = 'run --seed a --faults none --conditions none --allow-real-servers'.split(' ')
 const AFTER_SETUP = 'prepared mine mine mine mine mine mine'
-/** Those of the trial, the baseline and its repetition. */
+/** The service starts once for the trial, and twice without faults. */
 const STARTS = [AFTER_SETUP, AFTER_SETUP, AFTER_SETUP]
 const COPIED = /^warning: a: its processes run in a copy of \S+shop.* \(\d+ files, \d+ [KM]iB\), because (.*)/gm
 const whyCopied = (output: string): string => [...output.matchAll(COPIED)].map(([, why]) => why).join('\n')

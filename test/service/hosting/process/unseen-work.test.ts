@@ -21,7 +21,8 @@ async function redeliver(USES: string, more: object = {}) {
     'audit.log': 'Jane has paid\n',
     '.env': `API_TOKEN=${TOKEN}\n`,
     'trial.config.ts': `import { defineService } from 'kafka-trial'
-      export default { workloads: [defineService(${JSON.stringify({ ...service, feeds: [{ name: 'orders', partitions: 1 }] })})] }`,
+      const feeds = [{ name: 'orders', partitions: 1 }]
+      export default { workloads: [defineService({ ...${JSON.stringify(service)}, feeds })] }`,
   })
   symlinkSync(join(PACKAGE, 'node_modules/ioredis'), join(cwd, 'node_modules/ioredis'))
   const { code, stdout, stderr } = await trial(cwd, 'run', '--jobs', '1', '--scenario', 'kill before OffsetCommit')
