@@ -96,6 +96,8 @@ export interface DistinctFailure extends ReportedFailure {
     readonly portableSeed?: string | undefined
     readonly token: string | null
     readonly command?: string | undefined
+    /** It looks alike, but was not traced, so its cause may be another. */
+    readonly isUntraced?: true
   }[]
   /** Number of further ones among folded trials, whose seeds are not known; absent: none. */
   readonly unlisted?: number
@@ -139,7 +141,9 @@ export function othersOf({ others, unlisted = 0 }: DistinctFailure): string | un
   if (all === 0) return undefined
   const seeds = others.slice(0, MAX_SEEDS).map(({ seed, portableSeed = seed }) => portableSeed)
   const rest = all - seeds.length
-  const alike = `${count(all, 'more trial fails', 'more trials fail')} alike`
+  const { length: untraced } = others.filter(({ isUntraced }) => isUntraced)
+  const doubt = untraced === 0 ? '' : ` (${untraced} not traced, so the cause may differ)`
+  const alike = `${count(all, 'more trial fails', 'more trials fail')} alike${doubt}`
   if (seeds.length === 0) return alike
   return `${alike}: seed${all === 1 ? '' : 's'} ${seeds.join(', ')}${rest === 0 ? '' : ` and ${rest} more`}`
 }

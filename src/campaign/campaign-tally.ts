@@ -30,6 +30,8 @@ type Tallied = Pick<
   | 'withEmptySweep'
 >
 
+type OfTrial = Pick<TrialRecord, 'command' | 'isUntraced'>
+
 export class CampaignTally {
   /** The totals without marks, which are added only by workload. */
   readonly counts = emptyTotals()
@@ -51,7 +53,7 @@ export class CampaignTally {
   private readonly unknownTrials: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
   /** The trial of each failure and cluster bug. */
-  private readonly trials = new Map<FoundFailure, Pick<TrialRecord, 'command'> & { readonly position: number }>()
+  private readonly trials = new Map<FoundFailure, OfTrial & { readonly position: number }>()
   /** The failures that are duplicates. They are listed last. */
   private readonly duplicates = new Set<FoundFailure>()
   private readonly notRun = new Set<string>()
@@ -69,11 +71,12 @@ export class CampaignTally {
   add(trial: TrialRecord): void {
     const { seed, workload, verdict, failure, reason = 'unknown', reasonCode, crash, command } = trial
     const replayed = command === undefined ? {} : { command }
+    const untraced = trial.isUntraced && { isUntraced: trial.isUntraced }
     addWithoutMarks(this.counts, trial)
     addToTotals(this.totalsOf(workload), trial)
     const found = failure ?? trial.clusterBug
     for (const one of found === undefined ? [] : [found, ...(trial.furtherFailures ?? [])])
-      this.trials.set(one, { position: trial.kind === undefined ? trial.index : -1, ...replayed })
+      this.trials.set(one, { position: trial.kind === undefined ? trial.index : -1, ...replayed, ...untraced })
     if (failure !== undefined) this.found.push(failure, ...(trial.furtherFailures ?? []))
     if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
     for (const known of trial.known) this.known.push({ seed, workload, ...known, ...replayed })
@@ -137,7 +140,7 @@ export class CampaignTally {
 
   get result(): Tallied {
     const { totals, unknownTrials, known } = this
-    const commandOf = (found: FoundFailure): string | undefined => this.trials.get(found)?.command
+    const trialOf = (found: FoundFailure): OfTrial => this.trials.get(found)!
     const parts = [...groupBy(this.passes, one => (one.requiredOfShards === undefined ? one : one.workload)).values()]
     const joined = parts.map(own => (own.length === 1 ? own[0]! : { workload: own[0]!.workload, ...joinShards(own) }))
     const passes = [
@@ -153,8 +156,8 @@ export class CampaignTally {
       ...(passes.length > 0 && { passes }),
       ...(this.withEmptySweep.size > 0 && { withEmptySweep: [...this.withEmptySweep] }),
       ...(Object.keys(this.folded.known).length === 0 ? {} : { unlistedKnown: this.folded.known }),
-      failures: distinct(found, this.folded, commandOf),
-      clusterBugs: distinct(this.clusterBugs, this.folded, commandOf),
+      failures: distinct(found, this.folded, trialOf),
+      clusterBugs: distinct(this.clusterBugs, this.folded, trialOf),
       mistake: this.mistake?.message ?? null,
     }
   }
@@ -266,12 +269,12 @@ export class CampaignTally {
 function distinct(
   found: readonly FoundFailure[],
   folded: Sums,
-  commandOf: (found: FoundFailure) => string | undefined,
+  trialOf: (found: FoundFailure) => OfTrial,
 ): DistinctFailure[] {
   const reported = [...new Set(found.flatMap(({ isRepeated, reason }) => (isRepeated ? [] : reason)))]
-  const groups = groupBy(found, ({ reason }) =>
-    reported.includes(reason) ? reason : (reported.find(one => includesReason(one, reason)) ?? reason),
-  )
+  const groupOf = (reason: string): string =>
+    reported.includes(reason) ? reason : (reported.find(one => includesReason(one, reason)) ?? reason)
+  const groups = groupBy(found, ({ reason }) => groupOf(reason))
   return [...groups.values()].map(group => {
     const shown =
       group.find(({ isRepeated, report }) => !isRepeated && report !== null) ??
@@ -284,9 +287,13 @@ function distinct(
         seed: other.seed,
         portableSeed: other.origin && portableSeedOf(other.origin),
         token: other.token,
-        command: commandOf(other),
+        command: trialOf(other).command,
+        ...(trialOf(other).isUntraced && { isUntraced: true as const }),
       }))
-    const unlisted = folded.failures[reason]
-    return { ...failure, seedCommand: commandOf(shown), others, ...(unlisted === undefined ? {} : { unlisted }) }
+    const unlisted = Object.entries(folded.failures).reduce(
+      (sum, [other, trials]) => sum + (groupOf(other) === groupOf(reason) ? trials : 0),
+      0,
+    )
+    return { ...failure, seedCommand: trialOf(shown).command, others, ...(unlisted > 0 && { unlisted }) }
   })
 }

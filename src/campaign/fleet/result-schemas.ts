@@ -179,6 +179,8 @@ const TRIAL = {
   hasProbes: z.optional(z.boolean()),
   countsFrom: z.optional(count),
   cause: z.optional(text),
+  likeness: z.optional(z.string()),
+  isUntraced: z.optional(z.boolean()),
   followUps: z.optional(count),
   guided: z.optional(textsSchema),
   nondeterminism: z.optional(z.object({ first: z.string(), second: z.string(), checkpoint: count })),

@@ -101,9 +101,13 @@ export interface TrialSummary extends CampaignJob {
   readonly countsFrom?: number
   /** The code of the cause of a service's failure, before it was shrunk. */
   readonly cause?: string | undefined
+  /** Is equal for failures that look alike before they are traced. Without it, the campaign never spares the trace. */
+  readonly likeness?: string
+  /** Enough earlier failures looked alike, so the cause of this one is not known. */
+  readonly isUntraced?: true
   /** Only while a worker asks whether to shrink a service's failure. */
   readonly early?: {
-    /** Empty if none is known, or if the worker has already explained an equal failure. */
+    /** Empty if none is known, or if the failure was not traced. */
     readonly causes: readonly Cause[]
     /** Only of a random trial: an experiment with a lower index than this may be shrunk in its place. */
     readonly waitsUntil?: number

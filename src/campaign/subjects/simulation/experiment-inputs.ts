@@ -11,11 +11,11 @@ import type { TrialChoice } from '../../../plan/generate-options.ts'
 import { allowsTypical } from '../../../plan/service/typical-cluster.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../../replay/reproduce-lines.ts'
-import type { SeededFailure } from '../../../replay/run-store/report-failure.ts'
+import { causesOf, type SeededFailure } from '../../../replay/run-store/report-failure.ts'
+import { isDuplicate } from '../../../trial/duplicates.ts'
 import { experimentInputs, reasonOfError, valuesAlone } from '../../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import type { ScheduleOptions, WorkerOptions } from './options.ts'
-import { earlyFindings } from './early-findings.ts'
 import { withFault } from './rare-faults.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import { runUntilInjected } from './second-try.ts'
@@ -211,7 +211,10 @@ class ExperimentRuns {
     const { options, workload } = this.context
     const { token, origin } = failure ?? summaryOfOutcome(outcomeOf(run), this.context)
     const { anomaly, title } = loss ?? failure!.finding
-    const cause = failure && (await earlyFindings(run, this.scheduled, this.context)).cause
+    // The cause tells whether a failure repeats this risk. For a duplicate, the anomaly does.
+    const needsCause = failure !== undefined && !isDuplicate(failure.finding) && options.hasOneFailure !== true
+    const isTraced = needsCause && this.scheduled.firstTierEnd !== undefined
+    const cause = isTraced ? (await causesOf(failure, workload, options))[0]?.code : undefined
     const home = homeOf(workload, options.configFile, options.test)
     return {
       conditions: {},

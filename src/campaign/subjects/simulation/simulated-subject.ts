@@ -3,6 +3,7 @@
  * depends only on the options and its index, never on the number of workers, also in the learning search.
  */
 import { IS_COMPILED } from '../../../base/package-folder.ts'
+import { without } from '../../../base/without.ts'
 import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals } from '../totals.ts'
 import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
 import { reasonOf } from '../../../trial/same-failure.ts'
@@ -18,6 +19,7 @@ import { jobOf } from './jobs.ts'
 import { PostponedFailures } from './postponed-failures.ts'
 import { blockOf } from './search/blocks.ts'
 import { LearningSearch } from './search/learning-search.ts'
+import { asUntraced, TracedFailures } from './traced-failures.ts'
 
 /** A failure that only a first deployment has ends no campaign before this many trials: it would hide worse ones. */
 export const MIN_TRIALS_BEFORE_MINOR = 20
@@ -44,10 +46,11 @@ export class SimulatedSubject implements Subject<number> {
   /** Trials that an earlier process of this campaign has finished, by index. */
   private readonly finished: ReadonlyMap<number, EarlierTrial>
   /** Trials that have yet to be settled or shrunk, by index. */
-  private readonly unfinished = new Map<number, { isWanted?: boolean; result?: TrialSummary }>()
+  private readonly unfinished = new Map<number, { isWanted?: boolean; isTraced?: boolean; result?: TrialSummary }>()
   /** The failures whose causes are still being looked for, by index. */
   private readonly untold = new Map<number, TrialSummary>()
   private readonly postponed = new PostponedFailures(result => this.passOn(result))
+  private readonly traced = new TracedFailures()
   /** The number of failing trials by their anomaly. */
   private readonly failing = new Map<string, number>()
   private readonly needNoFault = new Set<string>()
@@ -85,6 +88,8 @@ export class SimulatedSubject implements Subject<number> {
       }),
       isStopped: () => scheduler.isStopped,
       isTimeUp: () => scheduler.isTimeUp,
+      // The second run of a postponed failure must find the cause of its first run again.
+      explained: ({ index }) => (this.postponed.isRunning(index) ? [] : this.traced.explained),
       onVerdict: summary => {
         this.untold.set(summary.index, summary)
         this.tellVerdict()
@@ -184,12 +189,14 @@ export class SimulatedSubject implements Subject<number> {
   }
 
   /** A failure is settled before it is shrunk, so that later trials need not wait for that. */
-  private settle(summary: TrialSummary, mayShrink?: (isNew: boolean) => void): void {
-    const { index } = summary
+  private settle(sent: TrialSummary, mayShrink?: (isNew: boolean) => void): void {
+    const { index } = sent
     this.untold.delete(index)
-    this.unfinished.set(index, mayShrink === undefined ? { result: summary } : {})
+    this.unfinished.set(index, mayShrink === undefined ? { result: sent } : {})
     this.scheduler.settle(index, isWanted => {
-      this.unfinished.get(index)!.isWanted = isWanted
+      const isTraced = this.traced.count(sent)
+      const summary = isTraced ? sent : asUntraced(sent)
+      Object.assign(this.unfinished.get(index)!, { isWanted, isTraced })
       const isNew = isWanted && this.count(summary)
       // A trial that has ended before it could ask does not know that its failure is a repetition.
       if (!isNew && summary.unexplained) this.unfinished.get(index)!.result = { ...summary, isRepeated: true }
@@ -261,8 +268,9 @@ export class SimulatedSubject implements Subject<number> {
 
   /** Passes a trial on once it is both settled and finished. */
   private deliver(index: number): void {
-    const { isWanted, result } = this.unfinished.get(index)!
-    if (isWanted === undefined || result === undefined) return
+    const { isWanted, isTraced, result: sent } = this.unfinished.get(index)!
+    if (isWanted === undefined || sent === undefined) return
+    const result = isTraced ? sent : asUntraced(sent)
     this.unfinished.delete(index)
     this.wake()
     if (isWanted && !this.postponed.hold(result)) this.passOn(result)
@@ -281,7 +289,7 @@ export class SimulatedSubject implements Subject<number> {
     }
     const add = this.options.sumsMarks === false ? addWithoutMarks : addToTotals
     add(this.totals, result)
-    this.options.onResult(result, this.totals)
+    this.options.onResult(without(result, ['likeness']), this.totals)
   }
 
   private learnFrom({ index, verdict, known, clusterBug, events, reached }: Omit<EarlierTrial, 'isFailed'>): void {

@@ -17,6 +17,8 @@ import type { SimulatedService } from '../../../../workloads/kinds.ts'
 export interface TrialHost {
   /** Called with a failure before any further run, so that the trial keeps it whatever happens afterwards. */
   readonly onVerdict?: (summary: TrialSummary) => void
+  /** True if enough earlier failures with this `likeness` were traced. */
+  readonly isExplained?: (likeness: string) => boolean
   /** Called before a failure is shrunk. Returns false when it equals an earlier failure, and so need not be shrunk. */
   readonly onFailure: (summary: TrialSummary) => Promise<boolean>
   /** Called before each execution of a smaller plan, with the number of executions including this one. */
@@ -72,7 +74,7 @@ export interface CheckedRun extends TrialRun {
 
 export type Runner = (run: TrialRun) => Promise<CheckedRun>
 
-export interface InvalidOutcome extends Pick<TrialSummary, 'cause' | 'countsFrom'> {
+export interface InvalidOutcome extends Pick<TrialSummary, 'cause' | 'countsFrom' | 'likeness'> {
   readonly kind: 'invalid'
   readonly run: CheckedRun
   readonly failure: ShrunkFailure

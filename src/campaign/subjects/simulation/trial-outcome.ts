@@ -48,7 +48,7 @@ export function summaryOfOutcome(
 
 /** If only the simulated servers broke a rule, the verdict is about the user's code. */
 function failureFields(outcome: InvalidOutcome, { failOnClusterBug }: TrialContext['options']): Partial<TrialSummary> {
-  const { run, failure: shrunk, cause, countsFrom, isRepeated, reported } = outcome
+  const { run, failure: shrunk, cause, countsFrom, likeness, isRepeated, reported } = outcome
   const { anomaly } = shrunk.finding
   const origin = { ...run.origin, ...(anomaly !== firstBad(run.result)?.anomaly && { anomaly }) }
   const isWithFix = shrunk.plan.lateFixes !== undefined
@@ -66,6 +66,7 @@ function failureFields(outcome: InvalidOutcome, { failOnClusterBug }: TrialConte
     failure,
     ...(cause !== undefined && { cause }),
     ...(countsFrom !== undefined && { countsFrom }),
+    ...(likeness !== undefined && { likeness }),
     ...(isWithFix && { verdict: 'invalid' }),
   }
 }

@@ -34,7 +34,7 @@ export type ToWorker =
       readonly progress: Int32Array
       readonly own?: OwnService | undefined
     }
-  | { readonly job: CampaignJob }
+  | { readonly job: CampaignJob; readonly explained: readonly string[] }
   /** See `WorkerPool.probe`. It needs no options. */
   | { readonly probe: Plan }
   /** Reply to `failed`. */
@@ -63,12 +63,14 @@ let run: ((job: CampaignJob) => Promise<TrialSummary>) | undefined
 /** A thread that is kept has one for each campaign. */
 let onProgress = (): void => {}
 let line: CallLine | undefined
+let explained: readonly string[] = []
 let decide: ((mayShrink: boolean) => void) | undefined
 
 const send = (message: FromWorker): void => parentPort?.postMessage(message)
 
 const host: TrialHost = {
   onVerdict: verdict => send({ verdict }),
+  isExplained: likeness => explained.includes(likeness),
   onFailure: failed =>
     new Promise(resolve => {
       decide = resolve
@@ -102,6 +104,7 @@ async function handle(message: ToWorker): Promise<void> {
   }
   if ('job' in message) {
     noteStartOfJob()
+    explained = message.explained
     return send({ result: await run!(message.job) })
   }
   onProgress = () => void Atomics.add(message.progress, 0, 1)

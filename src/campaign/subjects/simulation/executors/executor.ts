@@ -15,6 +15,8 @@ export interface CampaignHost {
   readonly remaining?: () => RemainingWork
   /** May wait for trials that are still running. */
   readonly nextJob: () => Promise<CampaignJob | undefined>
+  /** Each `likeness` for which this job needs no traced run. */
+  readonly explained?: (job: CampaignJob) => readonly string[]
   /** As in `TrialHost`. */
   readonly onVerdict?: (summary: TrialSummary) => void
   /** Called with a failing trial before it is shrunk. Waits for all earlier trials. False: it need not be shrunk. */

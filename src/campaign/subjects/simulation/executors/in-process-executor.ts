@@ -14,6 +14,7 @@ export function inProcessExecutor(
     let job = await host.nextJob()
     const run = await createTrialRunner(options, ownWorkloads, {
       onVerdict: summary => host.onVerdict?.(summary),
+      isExplained: likeness => host.explained?.(job!).includes(likeness) === true,
       onFailure: host.onFailure,
       onExecution: executions => host.onShrinking(job!, executions),
       onShrunk: summary => host.onShrunk?.(summary),

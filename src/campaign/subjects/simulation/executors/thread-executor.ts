@@ -309,7 +309,7 @@ class WorkerLoop {
       this.resolve()
       return
     }
-    this.send({ job: this.job })
+    this.send({ job: this.job, explained: this.loop.host.explained?.(this.job) ?? [] })
   }
 
   private giveUp(loss: Loss): void {
