@@ -16,6 +16,7 @@ export default {
     'test/released/**/trial.config.ts',
     'test/e2e/state/trial.config.ts',
     'bench/detect/services/*/trial.config.ts',
+    'bench/gate/{trial.config.ts,programs/*.mjs}',
     'test/service/programs/{database-logins.ts,key-value.ts,lease.ts,log-reader.mjs,notices.mjs,stores-positions.mjs}',
     'test/service/programs/{dispatcher,notifier,operations*,pinger}.mjs',
     'test/service/programs/without-faults/*.mjs',
