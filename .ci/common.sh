@@ -71,8 +71,9 @@ tests() {
   failures=$(count numFailedTests)
   passed=$((passed + $(count numPassedTests)))
   node -e 'for (const { name, assertionResults } of JSON.parse(fs.readFileSync(0, "utf8")).testResults)
-    for (const { status, title } of assertionResults)
-      if (status === "failed") console.log(`FAILED: ${path.relative(".", name)}: ${title}`)
+    for (const { status, title, failureMessages } of assertionResults)
+      if (status === "failed")
+        console.log(`FAILED: ${path.relative(".", name)}: ${title}\n  ${String(failureMessages[0]).slice(0, 1000)}`)
   ' < "$results" >> "$failure_list" 2> /dev/null
   rm -f "$results"
   # The build fails without any failed test.

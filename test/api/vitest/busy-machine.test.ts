@@ -122,7 +122,7 @@ onLinux(
 it('without the time of a thread, an endless loop runs alone once, and is located', LONG, async () => {
   const campaign = { client: 'for (;;);', limits: { loopSeconds: 2 }, jobs: 2, preload: WITHOUT_THREAD_TIME }
   const { results, threads } = await runWithLimits(campaign)
-  expect(results).toEqual([expect.stringMatching(/still in trial.config.mjs:15$/)])
+  expect(results, results.join()).toEqual([expect.stringMatching(/still in trial.config.mjs:15$/)])
   expect(threads).toBeGreaterThan(2)
 })
 
