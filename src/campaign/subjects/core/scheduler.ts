@@ -191,7 +191,8 @@ export class Scheduler<Case> {
   unknown(why: UnknownReason): void {
     this.unknownReason ??= why
     if (!this.isDeterministic) this.isGivenUp ||= ++this.unknowns >= MAX_UNKNOWN
-    else if (shapeOf(why.reason) === shapeOf(this.unknownReason.reason))
+    // Beside an operation that throws, the others are still checked, and a later case may show a violation.
+    else if (why.reasonCode !== 'operation-error' && shapeOf(why.reason) === shapeOf(this.unknownReason.reason))
       this.isGivenUp ||= ++this.unknowns === MAX_UNKNOWN_AT_START && this.unknowns === this.settled - this.resumedAt
   }
 

@@ -8,7 +8,8 @@ import { coded } from '../../../../checkers/verdict.ts'
 
 /**
  * Each script is a subject, and each character a case that takes a second: `.` passes, `F` fails, `D` is a duplicate,
- * `?` and `!` are unknown for two reasons, `R` is retried once, and `I` is interrupted. The first tier has three cases.
+ * `?` and `!` are unknown for two reasons, in `E` an operation throws, `R` is retried once, and `I` is interrupted. The
+ * first tier has three cases.
  */
 async function campaign(scripts: readonly string[], limits: CampaignLimits = {}, own: Partial<Subject<number>> = {}) {
   const stop = new AbortController()
@@ -19,6 +20,7 @@ async function campaign(scripts: readonly string[], limits: CampaignLimits = {},
     if (kind === 'F' || kind === 'D') scheduler.fail({ isDuplicate: kind === 'D' })
     if (kind === '?' || kind === '!')
       scheduler.unknown(coded('not-recovered', kind === '?' ? `stuck at ${index}` : 'slow'))
+    if (kind === 'E') scheduler.unknown(coded('operation-error', 'dequeue throws'))
     if (kind === 'R' && !ran[at]!.includes(index)) scheduler.add([index])
     if (kind === 'I') stop.abort(INTERRUPTED)
     stop.signal.throwIfAborted()
@@ -99,6 +101,7 @@ describe('a campaign', () => {
     ['??????????', '10 complete unknown'],
     ['?????????.??', '12 complete unknown'],
     ['???!????????', '12 complete unknown'],
+    ['EEEEEEEEEEEF', '12 complete invalid'],
   ])('gives up a deterministic subject only if its first ten results are unknown alike: %s', async (script, end) => {
     expect((await campaign([script], {}, { capabilities: ['deterministic'] })).ends).toEqual([end])
   })
