@@ -21,8 +21,11 @@ const outbox: ServiceOptions = {
   feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
   writes: [{ name: 'outbox.event.order' }],
   postgres: { server: 'postgres', migrations: './outbox/schema.sql' },
-  // Debezium promises at least once.
-  sinks: { 'topic outbox.event.order': { allowed: ['handled-twice'] } },
+  sinks: {
+    // Debezium promises at least once.
+    'topic outbox.event.order': { allowed: ['handled-twice'] },
+    'file {disk}/offsets': { role: 'bookkeeping' },
+  },
 }
 
 export default defineConfig({

@@ -146,10 +146,12 @@ function writtenSinks({ steps, writes }: RunObservation): readonly string[] {
   return [...sinks].filter(sink => parseSink(sink).kind !== 'key' && parseSink(sink).name !== '')
 }
 
-function unlistedSinks({ steps, unlisted }: RunObservation): readonly string[] {
+function unlistedSinks({ steps, unlisted, fileDigests = [], realTime }: RunObservation): readonly string[] {
   const start = Math.min(...steps.flatMap(({ deliveries }) => deliveries))
   const changed = new Set(unlisted?.writes.flatMap(({ sink, time }) => (time >= start ? sink : [])))
-  return [...changed].filter(sink => unlisted!.state.some(one => one.sink === sink))
+  const kept = [...changed].filter(sink => unlisted!.state.some(one => one.sink === sink))
+  // The writes of real processes are not seen, but only files that input may have changed have a digest.
+  return [...new Set([...kept, ...(realTime ? fileDigests.map(({ sink }) => sink) : [])])]
 }
 
 type Work = Pick<

@@ -61,6 +61,17 @@ it('keys and files that end as they do without faults are compared, and need no 
   expect(compared).toEqual(expect.arrayContaining(['key customer:*', 'file receipt-*.txt']))
 })
 
+it.each([{}, { 'file journal.db': {} }])(
+  'a binary file whose bytes vary does not pass with the sinks %j',
+  async sinks => {
+    const { outcome, reason } = await trialOf('journal', REDELIVERY, { sinks })
+    expect([outcome, reason]).toEqual([
+      'unknown',
+      expect.stringContaining("'file journal.db': { role: 'bookkeeping' }"),
+    ])
+  },
+)
+
 it('a pass names a GET, which fails once it is listed as a sink', async () => {
   const call = 'GET http://store.example/send'
   const unlisted = await trialOf('texts', REDELIVERY, { sinks: { 'host store.example': {} } })

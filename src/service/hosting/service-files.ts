@@ -9,6 +9,7 @@ import type { Disk, FileSystem } from '../../simulator/api/disk.ts'
 import { matchesKey, patternOfKey } from '../databases/redis/key-effects.ts'
 import { fromUtf8 } from '../databases/redis/resp.ts'
 import { isText } from '../definition/feeds/encoded-ids.ts'
+import { digestOf, type FileDigest } from '../record/file-digests.ts'
 import type { SinkWrite } from '../record/writes.ts'
 import { idsIn, type SideEffect, sideEffectOfRow } from '../side-effects.ts'
 
@@ -41,6 +42,8 @@ interface KnownFile extends FileOfSink {
 export class ServiceFiles {
   /** The writes to files that `sinks` does not list. */
   readonly unlistedWrites: SinkWrite[] = []
+  /** Of the files that real processes have left, those that show no input's id. */
+  leftDigests: readonly FileDigest[] = []
   private readonly files = new Map<string, KnownFile>()
 
   /**
@@ -79,6 +82,16 @@ export class ServiceFiles {
     if (file.isListed) return writes
     for (const write of writes) this.unlistedWrites.push(write)
     return []
+  }
+
+  /** The comparison of side effects leaves out a value that varies, which for a binary file would be all of it. */
+  digests(): readonly FileDigest[] {
+    const followed = [...this.files.values()].filter(({ isFollowed, name }) => isFollowed && idsIn(name).size === 0)
+    const binary = followed.flatMap(({ name, sink, read }) => {
+      const bytes = read()
+      return bytes === undefined || isText(bytes) ? [] : digestOf(name, sink, bytes)
+    })
+    return [...this.leftDigests, ...binary]
   }
 
   effects(which: 'listed' | 'unlisted'): readonly SideEffect[] {

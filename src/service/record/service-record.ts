@@ -3,6 +3,7 @@
  * it is a trial or a reference run. It is plain, read-only data. hosting/record-service.ts makes it, and the verdict
  * knows nothing else of the run. A step is an input record or request, and a sink a table, topic or endpoint.
  */
+import type { FileDigest } from './file-digests.ts'
 import type { Outcome } from '../hosting/requests/exchange.ts'
 import type { ConditionName } from '../../config/conditions.ts'
 import type { ExpiredSegment } from '../../../workloads/user/expired-records.ts'
@@ -118,6 +119,8 @@ export interface FinalState {
   readonly undeclared: readonly string[]
   /** The Redis keys and files that the definition does not list, and the writes to them. */
   readonly unlisted?: { readonly state: readonly SideEffect[]; readonly writes: readonly SinkWrite[] }
+  /** The files in which no side effect of an input can be told apart. */
+  readonly fileDigests?: readonly FileDigest[]
 }
 
 /** What the processes have logged, and how they have ended. */

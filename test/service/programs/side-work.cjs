@@ -1,5 +1,5 @@
 // Stores each order. USES names what else it does: in Redis, in a file, by a GET, or after a timer.
-const { appendFileSync, renameSync, writeFileSync } = require('node:fs')
+const { appendFileSync, readFileSync, renameSync, writeFileSync } = require('node:fs')
 const { Kafka, logLevel } = require('kafkajs')
 
 const uses = new Set(process.env.USES.split(' '))
@@ -33,7 +33,9 @@ async function eachMessage({ partition, message }) {
   if (uses.has('points')) await redis.incrby(`points:${id}`, 10)
   if (uses.has('ledger')) appendFileSync('ledger.csv', `${id},10\n`)
   if (uses.has('audit')) appendFileSync('audit.log', `${id} as ${process.env.API_TOKEN}\n`)
-  if (uses.has('journal')) appendFileSync('journal.db', `\0${id}`)
+  if (uses.has('journal')) appendFileSync('journal.db', `\0${Math.random()}`)
+  if (uses.has('total')) writeFileSync('total', String(Number(readFileSync('total', { flag: 'a+' })) + 10))
+  if (uses.has('compiles')) writeFileSync('handler.bin', '\0compiled')
   if (uses.has('receipts')) {
     writeFileSync('next.tmp', `${id}\n10\n`)
     renameSync('next.tmp', `receipt-${id}.txt`)

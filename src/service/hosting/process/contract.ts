@@ -10,7 +10,7 @@ import type { Observer } from '../../../simulator/api/observation.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { PortProtocol } from '../../definition/definition.ts'
 import type { HttpRequest, ServiceRuntime } from '../runtime.ts'
-import type { FileReading, LeftFiles } from './left-files.ts'
+import type { FileReading, FileStamps, LeftFiles } from './left-files.ts'
 import type { ServiceState } from '../service-state.ts'
 
 /** The deterministic half, which also runs in a replay. */
@@ -79,6 +79,8 @@ export interface RealProcesses {
   turned(): void
   /** The last lines that the processes of this machine have written. */
   output(host: string): readonly string[]
+  /** Notes the state of the files that the processes have changed so far. */
+  fileStamps(): FileStamps
   /** Reads the files that the processes have changed. They must have exited. */
   leftFiles(reading: FileReading): LeftFiles
   /** Kills what still runs, waits for its end, closes the ports and removes the folders. */

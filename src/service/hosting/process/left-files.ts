@@ -1,9 +1,9 @@
 /**
- * Reads the files that real processes leave at the end of a run. Their writes cannot be followed, so only an id shows
- * that input has changed a file. One that `sinks` does not list as a result must have an id in its path or its text,
- * which leaves out caches and the binary state of embedded databases.
+ * Reads the files that real processes leave at the end of a run. Their writes cannot be followed. A file that `sinks`
+ * lists as a result, or that shows the id of an input, is read whole. Of any other that input may have changed, such as
+ * a counter or an embedded database, only a digest is kept.
  */
-import { relative, resolve } from 'node:path'
+import { dirname, relative, resolve } from 'node:path'
 import {
   type ChangedFile,
   filesBelow,
@@ -11,23 +11,28 @@ import {
   readChanged,
 } from '../../../backend/processes/files/changed-files.ts'
 import { bytesText } from '../../../backend/processes/files/copy-size.ts'
-import { isWithin, realPathOf } from '../../../backend/processes/files/paths.ts'
+import { isWithin, realPathOf, stampOf } from '../../../backend/processes/files/paths.ts'
 import type { RunFiles } from '../../../backend/processes/files/run-files.ts'
 import { parseSink } from '../../../base/names/sink-name.ts'
 import { isText } from '../../definition/feeds/encoded-ids.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { digestOf, type FileDigest, KEEP_READABLE } from '../../record/file-digests.ts'
 import { idsIn } from '../../side-effects.ts'
 import { type LeftFile, sinkOfFile } from '../service-files.ts'
 
 const DISK = '{disk}'
 const MAX_FILE_BYTES = 8 * 2 ** 20
 const MAX_RUN_BYTES = 64 * 2 ** 20
-/** So much of a file is read to see whether it is binary. */
-const HEAD_BYTES = 512
 const LIMITS = `at most ${bytesText(MAX_FILE_BYTES)} of a file and ${bytesText(MAX_RUN_BYTES)} of a run are read`
+
+/** The stamp of each changed file at one moment, by where the harness keeps the file. */
+export type FileStamps = ReadonlyMap<string, string>
 
 export interface FileReading {
   readonly sinks: ResolvedService['sinks']
+  readonly beforeInput: FileStamps
+  /** Before the processes got SIGTERM. */
+  readonly beforeStop: FileStamps
   isInput(id: number): boolean
   /** Masks the secrets in a text that has one character for each byte. */
   hide(text: string): string
@@ -44,46 +49,62 @@ export interface FilePlaces {
 export interface LeftFiles {
   /** The files that `sinks` lists as results or dead letters. */
   readonly results: readonly LeftFile[]
+  /** The other files that show an input's id. */
   readonly others: readonly LeftFile[]
+  /** The unlisted files that show none. */
+  readonly digests: readonly FileDigest[]
   /** What was not read, as `not tested` names it. */
   readonly unread: readonly string[]
   /** Why a result is not known. */
   readonly problem: string | undefined
 }
 
+const changedFiles = ({ files, disks }: FilePlaces): readonly ChangedFile[] => [
+  ...files.changed(),
+  ...disks.flatMap(disk => filesBelow(disk, DISK)),
+]
+
+export const stampFiles = (places: FilePlaces): FileStamps =>
+  new Map(changedFiles(places).map(({ stored, stats }) => [stored, stampOf(stats)]))
+
 export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFiles {
   const { sinks, isInput, hide } = reading
   const hasInput = (text: string): boolean => [...idsIn(text)].some(isInput)
   const results: LeftFile[] = []
   const others: LeftFile[] = []
-  const unread = new Set(
-    places.files.covered.length > 0 ? [] : [`files outside ${DISK} (not compared without isolation)`],
-  )
+  const digests: FileDigest[] = []
+  const unread = places.files.covered.length > 0 ? [] : [`files outside ${DISK} (not compared without isolation)`]
   let problem: string | undefined
   let room = MAX_RUN_BYTES
   for (const file of namedFiles(places, reading)) {
-    const { name, sink, isListed, isResult, stats } = file
-    const isWanted = isResult || hasInput(name)
-    if (!isWanted && isBinary(readChanged(file, HEAD_BYTES))) continue
-    const bytes = stats.size <= Math.min(room, MAX_FILE_BYTES) ? readChanged(file, stats.size) : undefined
-    if (bytes === undefined) {
-      const why = stats.size > Math.min(room, MAX_FILE_BYTES) ? LIMITS : 'it cannot be read'
-      if (isResult) problem ??= `${sink} is a result, but was not compared: ${why}`
-      else if (!isListed) unread.add(`${sink} (${why})`)
-      continue
+    const { name, sink, isListed, isResult, isChanged, mayHoldState, stats } = file
+    if (!isResult && (isListed || !isChanged)) continue
+    const fits = stats.size <= Math.min(room, MAX_FILE_BYTES)
+    const bytes = fits ? readChanged(file, stats.size) : undefined
+    room -= bytes?.length ?? 0
+    const hasIds = bytes !== undefined && (hasInput(name) || (isText(bytes) && hasInput(bytes.toString('latin1'))))
+    if (!isResult && !hasIds) {
+      if (mayHoldState) digests.push(digestOf(name, folderSinkOf(sink), bytes))
+    } else if (bytes === undefined) {
+      problem ??= `${sink} is a result, but was not compared: ${fits ? 'it cannot be read' : LIMITS}`
+    } else if (!hasIds && !isText(bytes)) {
+      problem ??= `${sink} is a result, but is binary, so other bytes may hold the same data. ${KEEP_READABLE}`
+    } else {
+      // What the user's own file holds is no result, and must stay out of the recording.
+      const old = (isResult && !hasInput(name) && keptStartOf(file, bytes)?.toString('latin1')) || ''
+      if (hasInput(old)) {
+        problem ??= `${sink} is a result, but your own ${name} already has the id of an input. Move that file away`
+        continue
+      }
+      if (old !== '' && old.length === bytes.length) continue
+      const text = hide(bytes.toString('latin1', old.lastIndexOf('\n') + 1))
+      ;(isResult ? results : others).push({
+        name,
+        sink,
+        isListed,
+        base64: Buffer.from(text, 'latin1').toString('base64'),
+      })
     }
-    room -= bytes.length
-    // What the user's own file holds is no result, and must stay out of the recording.
-    const old = (isResult && !hasInput(name) && keptStartOf(file, bytes)?.toString('latin1')) || ''
-    if (hasInput(old)) {
-      problem ??= `${sink} is a result, but your own ${name} already has the id of an input. Move that file away`
-      continue
-    }
-    if (old !== '' && old.length === bytes.length) continue
-    const text = bytes.toString('latin1', old.lastIndexOf('\n') + 1)
-    if (!isWanted && !(isText(bytes) && hasInput(text))) continue
-    const base64 = Buffer.from(hide(text), 'latin1').toString('base64')
-    ;(isResult ? results : others).push({ name, sink, isListed, base64 })
   }
   const unseen = Object.keys(sinks).find(
     sink => isResultFile(sink, sinks) && !results.some(one => one.sink === sink) && !isCovered(sink, places),
@@ -92,12 +113,14 @@ export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFil
     problem ??=
       `${unseen} is a result, but lies among your real files, which are not read. ` +
       `Let the service write it to ${DISK}, and list it as 'file ${DISK}/NAME'`
-  return { results, others, unread: [...unread], problem }
+  return { results, others, digests, unread, problem }
 }
 
 /** The results come first, and then the service's own folders, so that a cache in the home cannot use up the limit. */
-function namedFiles({ folder, files, disks }: FilePlaces, { sinks, hide }: FileReading) {
-  const root = realPathOf(folder)
+function namedFiles(places: FilePlaces, { sinks, hide, beforeInput, beforeStop }: FileReading) {
+  const root = realPathOf(places.folder)
+  const changedAtWork = [...beforeStop].filter(([stored, stamp]) => beforeInput.get(stored) !== stamp)
+  const busyFolders = new Set(changedAtWork.map(([stored]) => dirname(stored)))
   const entries = Object.keys(sinks)
   const named = (file: ChangedFile) => {
     const plain = isWithin(file.path, root) ? relative(root, file.path) : file.path
@@ -106,15 +129,19 @@ function namedFiles({ folder, files, disks }: FilePlaces, { sinks, hide }: FileR
     const given = sinkOfFile(plain, entries)
     const { sink, isListed } = given.isListed ? given : sinkOfFile(name, entries)
     const isResult = isListed && isResultFile(sink, sinks)
-    return { ...file, name, sink, isListed, isResult, rank: isResult ? 0 : plain.startsWith('/') ? 2 : 1 }
+    const isOwn = !plain.startsWith('/')
+    const isChanged = beforeInput.get(file.stored) !== stampOf(file.stats)
+    // A service may save its state only when it stops. Launchers such as npm then write their logs, but in the home.
+    const mayHoldState = isOwn || busyFolders.has(dirname(file.stored))
+    return { ...file, name, sink, isListed, isResult, isChanged, mayHoldState, rank: isResult ? 0 : isOwn ? 1 : 2 }
   }
-  return [...files.changed(), ...disks.flatMap(disk => filesBelow(disk, DISK))]
+  return changedFiles(places)
     .map(named)
     .sort((a, b) => a.rank - b.rank || (a.name < b.name ? -1 : 1))
 }
 
-/** The head may end within a character, so only a zero decides here. */
-const isBinary = (head: Buffer | undefined): boolean => head?.includes(0) === true
+/** An embedded database fills a folder with files, whose names vary, and one line of `sinks` should cover them all. */
+const folderSinkOf = (sink: string): string => sink.replace(/^(file \{disk\}\/[^/]+\/).*/s, '$1*')
 
 const isResultFile = (sink: string, sinks: FileReading['sinks']): boolean =>
   parseSink(sink).kind === 'file' && sinks[sink]!.role !== 'bookkeeping'

@@ -20,7 +20,14 @@ import { archiveFolder, ClassArchive } from './class-archive.ts'
 import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
 import { DATABASES } from '../../../config/databases.ts'
 import { Launch } from './launch.ts'
-import { type FileReading, type LeftFiles, readLeftFiles } from './left-files.ts'
+import {
+  type FilePlaces,
+  type FileReading,
+  type FileStamps,
+  type LeftFiles,
+  readLeftFiles,
+  stampFiles,
+} from './left-files.ts'
 import type { NetworkChoice } from './network/choose-network.ts'
 import { HostNetwork } from './network/host-network.ts'
 import { IsolatedNetwork } from './network/isolated-network.ts'
@@ -143,9 +150,17 @@ class Instances implements RealProcesses {
     return this.instances.get(host)?.output ?? []
   }
 
+  fileStamps(): FileStamps {
+    return stampFiles(this.filePlaces)
+  }
+
   leftFiles(reading: FileReading): LeftFiles {
+    return readLeftFiles(this.filePlaces, reading)
+  }
+
+  private get filePlaces(): FilePlaces {
     const disks = [...this.instances.values()].map(({ disk }) => disk)
-    return readLeftFiles({ folder: this.options.folder, files: this.files!, disks }, reading)
+    return { folder: this.options.folder, files: this.files!, disks }
   }
 
   async close(): Promise<Connections> {

@@ -45,7 +45,7 @@ export function* drainServices(
   doubtUnplannedAborts(runState)
   runState.activity.concludes(context.env.now())
   const rows = databaseRows(runState)
-  const unlistedSinks = unlistedOf(runState)
+  const keysAndFiles = keysAndFilesOf(runState)
   for (const effect of runState.files.effects('listed')) runState.sideEffects.push(effect)
   runState.rowHistory?.update(rows, undefined)
   const producerIds = traffic?.producerIds ?? new Set()
@@ -83,7 +83,7 @@ export function* drainServices(
   runState.finalState = {
     state: surroundings.withAllIds([...rows, ...traces.filter(({ sink }) => !isStored(sink))], runState),
     undeclared: unread.map(topic => sinkName('topic', topic)),
-    unlisted: unlistedSinks,
+    ...keysAndFiles,
     // A record may have only a UUID, which the other side effects connect with a request.
     forwarded:
       forwarded.length === 0 ? [] : surroundings.withAllIds([...traces, ...forwarded], runState).slice(traces.length),
@@ -94,12 +94,15 @@ export function* drainServices(
   return result
 }
 
-function unlistedOf(runState: ServiceState): NonNullable<FinalState['unlisted']> {
+function keysAndFilesOf(runState: ServiceState): Pick<FinalState, 'unlisted' | 'fileDigests'> {
   const { files, rowWrites } = runState
   const toKeys = rowWrites.committed.flatMap(one => (one.isUndeclared ? { ...one, sink: one.table } : []))
   return {
-    state: [...unlistedKeys(runState), ...files.effects('unlisted')],
-    writes: [...toKeys, ...files.unlistedWrites],
+    unlisted: {
+      state: [...unlistedKeys(runState), ...files.effects('unlisted')],
+      writes: [...toKeys, ...files.unlistedWrites],
+    },
+    fileDigests: files.digests(),
   }
 }
 

@@ -8,11 +8,13 @@
 import { count, listed } from '../../../base/text/words.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Sinks } from '../../definition/sinks.ts'
+import { KEEP_READABLE } from '../../record/file-digests.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import type { StateResult } from '../comparison.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { TrialReferences } from '../trial-references.ts'
 import { differingSinks } from './compare-state.ts'
+import { differingFiles } from './file-differences.ts'
 
 const MAX_NAMED = 8
 
@@ -23,10 +25,25 @@ export async function withUnlistedSinks(
   sinks: Sinks,
   definition: ResolvedService,
 ): Promise<StateResult> {
-  const { trial, runs, selection } = references
   if (state.isPartial || state.differences.length > 0 || state.unknown !== undefined) return state
+  const { undecided, coverage } = await compareUnlisted(references, sinks, definition)
+  const files = (await differingFiles(references, sinks)).filter(({ sink }) => !undecided.includes(sink))
+  const [withLines, unreadable] = [true, false].map(wanted =>
+    files.flatMap(({ sink, hasLines }) => (hasLines === wanted ? sink : [])),
+  )
+  const text = [choiceText([...undecided, ...withLines!], sinks), unreadableText(unreadable!, sinks)].flat().join('. ')
+  return {
+    ...state,
+    coverage: [...state.coverage, ...coverage],
+    unknown: text === '' ? undefined : { code: 'sink-role-needed', text },
+  }
+}
+
+async function compareUnlisted(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
+  const { trial, runs, selection } = references
   const baseline = await runs.baseline()
-  if ([trial, baseline].every(({ unlisted }) => !unlisted?.state.length && !unlisted?.writes.length)) return state
+  if ([trial, baseline].every(({ unlisted }) => !unlisted?.state.length && !unlisted?.writes.length))
+    return { undecided: [], coverage: [] }
   const own = new TrialReferences(unlistedIn(trial), unlistedRuns(references), selection, unlistedIn(baseline))
   const { differing, coverage } = await differingSinks(own, sinks, definition)
   const uncompared = coverage.flatMap(({ sink, role, reason, method }) =>
@@ -35,24 +52,35 @@ export async function withUnlistedSinks(
   // What the service also writes without input, such as a heartbeat, may vary.
   const idle = uncompared.length === 0 ? [] : ((await references.idle(baseline)).unlisted?.writes ?? [])
   const isIdle = (sink: string): boolean => uncompared.includes(sink) && idle.some(write => write.sink === sink)
-  const undecided = [...new Set([...differing, ...uncompared.filter(sink => !isIdle(sink))])]
   return {
-    ...state,
-    coverage: [
-      ...state.coverage,
-      ...coverage.map(one => (isIdle(one.sink) ? { ...one, reason: 'idle' as const } : one)),
-    ],
-    unknown: undecided.length === 0 ? undefined : { code: 'sink-role-needed', text: choiceText(undecided, sinks) },
+    undecided: [...new Set([...differing, ...uncompared.filter(sink => !isIdle(sink))])],
+    coverage: coverage.map(one => (isIdle(one.sink) ? { ...one, reason: 'idle' as const } : one)),
   }
 }
 
-function choiceText(undecided: readonly string[], sinks: Sinks): string {
-  const named = undecided.slice(0, MAX_NAMED)
-  const more = undecided.length > MAX_NAMED ? [count(undecided.length - MAX_NAMED, 'more sink')] : []
-  const choices = named.map(sink => `${sinks.line(sink, {})} or ${sinks.line(sink, { role: 'bookkeeping' })}`)
+function differenceText(differing: readonly string[]): string {
+  const more = differing.length > MAX_NAMED ? [count(differing.length - MAX_NAMED, 'more sink')] : []
+  const named = listed([...differing.slice(0, MAX_NAMED), ...more])
+  return `${named} ${differing.length === 1 ? 'differs' : 'differ'} from a run without faults`
+}
+
+function choiceText(undecided: readonly string[], sinks: Sinks): string | readonly [] {
+  if (undecided.length === 0) return []
+  const choices = undecided
+    .slice(0, MAX_NAMED)
+    .map(sink => `${sinks.line(sink, {})} or ${sinks.line(sink, { role: 'bookkeeping' })}`)
   return (
-    `${listed([...named, ...more])} ${undecided.length === 1 ? 'differs' : 'differ'} from a run without faults, and ` +
-    `may be a result or only a cache, lock or log. Say which in \`sinks\`: ${choices.join('; ')}`
+    `${differenceText(undecided)}, and may be a result or only a cache, lock or log. ` +
+    `Say which in \`sinks\`: ${choices.join('; ')}`
+  )
+}
+
+function unreadableText(files: readonly string[], sinks: Sinks): string | readonly [] {
+  if (files.length === 0) return []
+  const lines = files.slice(0, MAX_NAMED).map(sink => sinks.line(sink, { role: 'bookkeeping' }))
+  return (
+    `${differenceText(files)} or ${files.length === 1 ? 'is' : 'are'} too large to read, and the trial cannot tell whether other bytes hold the same data. ` +
+    `${KEEP_READABLE}. For a cache, or state that other results show, add to \`sinks\`: ${lines.join(', ')}`
   )
 }
 

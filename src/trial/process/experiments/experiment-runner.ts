@@ -60,6 +60,8 @@ export class ExperimentRunner {
   /** Whether a reference run leaves the last flush and commit to SIGTERM. */
   private stopsEarly = false
   private backlogIds: readonly number[] = []
+  /** The checked records of the run, without its final reads. */
+  private finalIds: readonly number[] = []
 
   constructor(
     cluster: LiveCluster,
@@ -307,17 +309,23 @@ export class ExperimentRunner {
       await waits.forQuiet(waits.lateWriteWaitMs, isFlushed)
   }
 
-  /** Waits for late writes and stops the processes with SIGTERM. Only a write that is still missing then is lost. */
-  async stop(readFiles: () => LeftFiles): Promise<void> {
+  /** Waits for late writes, and makes the final reads. */
+  async finishWork(): Promise<void> {
     const { cluster } = this
-    const { tracker, instances, trial } = cluster
-    const ids = this.checkedIds
-    if (!this.stopsEarly) await this.awaitLateWrites(ids)
+    const { trial } = cluster
+    this.finalIds = this.checkedIds
+    if (!this.stopsEarly) await this.awaitLateWrites(this.finalIds)
     cluster.applyInput(['heal'])
     if (trial.runState.experiments.finalReads.length === 0 && !this.isReference) await finalReads(this.waits)
     // The drain reads all topics, also if the run has ended before it needed the late ones.
     if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !trial.runState.lateTopicsDue.isSettled)
       await this.environment.createLateTopics()
+  }
+
+  /** Stops the processes with SIGTERM. Only a write that is still missing then is lost. */
+  async stop(readFiles: () => LeftFiles): Promise<void> {
+    const { cluster, finalIds: ids } = this
+    const { tracker, instances, trial } = cluster
     cluster.recordEvent({ stop: true })
     const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
     await this.waits.until('the processes to end after SIGTERM', haveEnded, MAX_GRACE_MS)
@@ -338,10 +346,11 @@ export class ExperimentRunner {
   }
 
   /** @returns what a replay needs of them */
-  private takeFiles({ results, others, unread, problem }: LeftFiles) {
+  private takeFiles({ results, others, digests, unread, problem }: LeftFiles) {
     const { files, traffic } = this.cluster.trial.runState
     if (problem !== undefined && this.definition.defaultCheck) this.waits.giveUp('unsupported', problem)
     for (const file of others) files.left(file, traffic?.now() ?? 0)
+    files.leftDigests = digests
     return { ...(results.length > 0 && { files: results }), ...(unread.length > 0 && { unreadFiles: unread }) }
   }
 

@@ -1,15 +1,16 @@
 /** Tests which of the files that real processes leave are read, and which are not. */
-import { appendFileSync, mkdirSync, realpathSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, realpathSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { filesBelow } from '../../../../src/backend/processes/files/changed-files.ts'
 import { ProjectCopy } from '../../../../src/backend/processes/files/project-copy.ts'
-import { type FileReading, readLeftFiles } from '../../../../src/service/hosting/process/left-files.ts'
+import { type FileReading, readLeftFiles, stampFiles } from '../../../../src/service/hosting/process/left-files.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 
 afterAll(removeFolders)
 
 const RESULT = { role: 'result' } as const
+const UNSTAMPED = { beforeInput: new Map(), beforeStop: new Map() }
 const LINE = '1000001,10\n'
 
 function diskWith(files: Readonly<Record<string, string>>): string {
@@ -21,15 +22,38 @@ function diskWith(files: Readonly<Record<string, string>>): string {
 const read = (disks: readonly string[], sinks: FileReading['sinks'] = {}, covered = ['/shop']) =>
   readLeftFiles(
     { folder: '/shop', files: { changed: () => [], covered }, disks },
-    { sinks, isInput: id => id === 1_000_001, hide: text => text.replaceAll('hunter2', '[KEY]') },
+    { ...UNSTAMPED, sinks, isInput: id => id === 1_000_001, hide: text => text.replaceAll('hunter2', '[KEY]') },
   )
 
-it('a file needs the id of an input in its path or its text, unless it is a result', () => {
+it('a file without the id of an input in its path or its text has only a digest, unless it is a result', () => {
   const binary = { 'state.sst': `\0${LINE}`, 'bill-1000001.pdf': '\0' }
   const disk = diskWith({ ...binary, ledger: LINE, options: 'buffer=1048576\n', total: '10' })
-  const { results, others } = read([disk], { 'file {disk}/total': RESULT })
+  const { results, others, digests } = read([disk], { 'file {disk}/total': RESULT })
+  expect(digests).toMatchObject([
+    { name: '{disk}/options', hasLines: true },
+    { name: '{disk}/state.sst', hasLines: false },
+  ])
   expect(others.map(({ sink }) => sink).sort()).toEqual(['file {disk}/bill-*.pdf', 'file {disk}/ledger'])
   expect(results.map(({ name }) => name)).toEqual(['{disk}/total'])
+})
+
+it('a binary file without an id in its path cannot be a result', () => {
+  const { problem } = read([diskWith({ 'shop.db': `\0${LINE}` })], { 'file {disk}/shop.db': RESULT })
+  expect(problem).toContain('is a result, but is binary')
+})
+
+it('a file of the start has no digest, nor has one that a launcher writes to the home at the end', () => {
+  const disk = diskWith({ pid: '7' })
+  const home = emptyFolder()
+  for (const folder of [`${home}/.npm`, `${home}/.shop`, `${disk}/store`]) mkdirSync(folder)
+  const places = { folder: '/shop', files: { changed: () => filesBelow(home, '/home'), covered: [] }, disks: [disk] }
+  const beforeInput = stampFiles(places)
+  writeFileSync(`${home}/.shop/db-wal`, '\0')
+  const beforeStop = stampFiles(places)
+  rmSync(`${home}/.shop/db-wal`)
+  for (const path of [`${home}/.npm/debug.log`, `${home}/.shop/db`, `${disk}/store/saved`]) writeFileSync(path, '\0')
+  const { digests } = readLeftFiles(places, { beforeInput, beforeStop, sinks: {}, isInput: () => false, hide: String })
+  expect(digests.map(({ sink }) => sink)).toEqual(['file {disk}/store/*', 'file /home/.shop/db'])
 })
 
 it('no link is followed', () => {
@@ -46,10 +70,10 @@ it('secrets are masked in the path and in the text', () => {
   expect(JSON.stringify(others)).not.toContain('hunter2')
 })
 
-it('a file that is too large is named, or leaves its result unknown', () => {
+it('a file that is too large equals no other, or leaves its result unknown', () => {
   const disk = diskWith({ ledger: LINE.repeat(100) })
   truncateSync(join(disk, 'ledger'), 9 * 2 ** 20)
-  expect(read([disk])).toMatchObject({ others: [], unread: [expect.stringMatching(/ledger \(at most 8 MiB/)] })
+  expect(read([disk])).toMatchObject({ others: [], digests: [{ name: '{disk}/ledger', digest: undefined }] })
   expect(read([disk], { 'file {disk}/ledger': RESULT }).problem).toContain('is a result, but was not compared')
 })
 
@@ -67,7 +91,7 @@ function readChange(original: string, changed: string, name = 'ledger') {
   const files = { changed: () => filesBelow(diskWith({ [name]: changed }), folder), covered: [folder] }
   const { results, problem } = readLeftFiles(
     { folder, files, disks: [] },
-    { sinks: { 'file *': RESULT }, isInput: id => id === 1_000_001, hide: text => text },
+    { ...UNSTAMPED, sinks: { 'file *': RESULT }, isInput: id => id === 1_000_001, hide: text => text },
   )
   return { texts: results.map(({ base64 }) => atob(base64)), problem }
 }

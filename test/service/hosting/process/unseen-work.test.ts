@@ -52,11 +52,24 @@ it('a listed file fails, also in the replay of its recording, which has no secre
   expect(files.join()).not.toContain('Jane')
 })
 
-it('a file for each record passes, beside a declared log, a log without ids and binary state', async () => {
-  const sinks = { 'file audit.log': { role: 'bookkeeping' } }
-  const { code, output } = await redeliver('receipts audit starts journal', { sinks })
+it('a total and binary state without ids leave the trial unknown', async () => {
+  const { code, output } = await redeliver('total journal compiles starts')
+  expect(output).toContain(choiceFor('file total'))
+  expect(output).toContain("add to `sinks`: 'file journal.db': { role: 'bookkeeping' }")
+  expect(output).not.toMatch(/starts\.log|handler\.bin/)
+  expect(code).toBe(2)
+})
+
+it('a total without ids fails as a result', async () => {
+  const { code, output } = await redeliver('total', { sinks: { 'file total': {} } })
+  expect([code, output]).toEqual([1, expect.stringMatching(/FAIL .*file total/)])
+})
+
+it('a file for each record passes, beside a declared log and state, a log of starts and a cache', async () => {
+  const sinks = { 'file audit.log': { role: 'bookkeeping' }, 'file journal.db': { role: 'bookkeeping' } }
+  const { code, output } = await redeliver('receipts audit starts journal compiles', { sinks })
   expect([code, output]).toEqual([0, expect.stringMatching(/values of .*file receipt-\*\.txt/)])
-  expect(output).not.toMatch(/starts\.log|journal\.db/)
+  expect(output).not.toMatch(/starts\.log|handler\.bin/)
 })
 
 it('a service that writes only files gets no fault, and so does not pass', async () => {
@@ -69,14 +82,17 @@ it('a pass without isolation says that files were not compared', async () => {
   expect([code, output]).toEqual([0, expect.stringMatching(/not tested.*files outside {disk} \(not compared/)])
 })
 
-it('`trial init` proposes the role of a log with ids', async () => {
+it('`trial init` proposes the role of a log with ids, and of binary state', async () => {
   const main = program({
     brokers: "process.env.KAFKA_BROKERS.split(',')",
     handler: `await fetch('http://labels.example/labels', { method: 'PUT', body: message.value })
-      require('node:fs').appendFileSync('app.log', Date.now() + ' ' + message.value + '\\n')`,
+      require('node:fs').appendFileSync('app.log', Date.now() + ' ' + message.value + '\\n')
+      require('node:fs').appendFileSync('state.db', Buffer.alloc(4))`,
   })
   const cwd = installed({ 'main.js': main, 'parcel.json': '{ "id": "p-17" }' })
   const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcel.json', '--', 'node', 'main.js')
   expect(code, stdout + stderr).toBe(2)
-  expect(proposedIn(cwd)).toEqual([expect.stringContaining("'file app.log': { role: 'bookkeeping' }")])
+  expect(proposedIn(cwd)).toEqual(
+    ['app.log', 'state.db'].map(name => expect.stringContaining(`'file ${name}': { role: 'bookkeeping' }`)),
+  )
 })
