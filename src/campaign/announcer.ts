@@ -92,6 +92,10 @@ export class Announcer {
     )
   }
 
+  requiredAreValid(workload: string, trials: number): void {
+    this.output.warn(`all ${trials} required trials of ${workload} are valid; the search for risks follows`)
+  }
+
   update({ index, failure, reported }: TrialSummary): void {
     if (failure === undefined || reported !== undefined) return void this.waiting.delete(index)
     this.waiting.set(index, failure)

@@ -209,6 +209,7 @@ function simulatedSubject(
     onVerdict: summary => announcer.tellVerdict(summary),
     onFound: summary => announcer.found(summary),
     onAlwaysFailing: workload => announcer.failsAlways(workload),
+    onRequiredValid: (workload, trials) => announcer.requiredAreValid(workload, trials),
     onShrunk: summary => {
       announcer.update(summary)
       if (summary.reported !== undefined) record.tellEarly(summary.reported)

@@ -173,6 +173,7 @@ const TRIAL = {
   origin: z.optional(seedOriginSchema),
   token: z.optional(tokenSchema),
   scheduleLength: z.optional(count),
+  requiredLength: z.optional(count),
   isAfterSchedule: z.optional(z.boolean()),
   isBeforeLastRequired: z.optional(z.boolean()),
   hasEmptySweep: z.optional(z.boolean()),

@@ -87,6 +87,8 @@ export interface TrialSummary extends CampaignJob {
   readonly choice?: TrialChoice
   /** The number of this workload's trials in a default campaign. The first trial of a service does not know it. */
   readonly scheduleLength?: number
+  /** So many of those are required, and the others search for risks. Absent if there is no such search. */
+  readonly requiredLength?: number
   /** The trial belongs to a campaign that is longer than the default, and comes after the first `scheduleLength`. */
   readonly isAfterSchedule?: true
   /** True if the schedule has required trials after this one. Absent if all its trials are random. */

@@ -72,6 +72,8 @@ export function printServices(outcome: CampaignOutcome, output: SummaryOutput): 
   }
   for (const [name, { invalid }] of Object.entries(outcome.workloads)) {
     const { length } = distinctRisks(outcome).filter(({ workload }) => workload === name)
+    if (outcome.passes?.some(({ workload, skippedRisks }) => workload === name && skippedRisks))
+      output.line(`${name} has failed, so the search for further risks was left out`)
     if (invalid === 0 || length === 0) continue
     output.line(`${name} also has ${count(length, 'risk')}`)
     printRisks(name, outcome, output)

@@ -45,6 +45,8 @@ export interface Sweep {
   readonly pruned?: number
   /** The number of trials in the schedule of a simulated service that have not run. Absent: none, or not known. */
   readonly trialsLeft?: number
+  /** A required trial of a simulated service has failed, so its campaign has ended before the search for risks. */
+  readonly skippedRisks?: true
   /** The trials of a simulated service that were no experiments. It is set only if its whole schedule has run. */
   readonly otherTrials?: Readonly<Record<'bounds' | 'variants' | 'random' | 'withProbes', number>>
   /** A stall that does not count as a failure, because there is no evidence for it or it did not recur. */

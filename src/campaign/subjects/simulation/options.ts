@@ -117,7 +117,9 @@ export interface SimulatedOptions extends WorkerOptions {
   readonly onFound?: (summary: TrialSummary) => void
   /** Called if the campaign ends early, because its service fails even without faults. */
   readonly onAlwaysFailing?: (workload: string) => void
-  /** Called with that trial once it is shrunk, and again if a worker has written its report. */
+  /** Called between the required trials of a service and its search for risks, if they are all valid. */
+  readonly onRequiredValid?: (workload: string, trials: number) => void
+  /** Called with the trial of `onFound` once it is shrunk, and again if a worker has written its report. */
   readonly onShrunk?: (summary: TrialSummary) => void
   /** Called before each execution of a smaller plan, with the number of executions including this one. */
   readonly onShrinking?: (job: CampaignJob, executions: number) => void

@@ -4,8 +4,9 @@
  * turns: with n workloads, the trial with index i is entry floor(i / n) of its workload's schedule.
  * A workload whose trials have ended leaves its indices unused.
  *
- * A default campaign of a service ends after `trials`. With `--seeds` or `--time` it ends earlier, or goes on to
- * `pruned` and then repeats `repeated`. Other workloads, and services with chosen faults, get 100 trials by default.
+ * A default campaign of a service has the required `trials`, and then `probing` unless one of them has failed. With
+ * `--seeds` or `--time` it ends earlier, or goes on to `pruned` and then repeats `repeated`.
+ * Other workloads, and services with chosen faults, get 100 trials by default.
  */
 import { inTurns } from '../../../base/in-turns.ts'
 import type { SurveyedPoints } from '../../../config/injection-point.ts'
@@ -41,6 +42,8 @@ export interface ProbeShare {
 
 export interface TrialSchedule {
   readonly trials: readonly ScheduledTrial[]
+  /** The search for risks. It comes after the required trials, so that the verdict does not wait for it. */
+  readonly probing: readonly ScheduledTrial[]
   /** The experiments that another one covers, and the inputs that the experiments have left out. */
   readonly pruned: readonly ScheduledTrial[]
   readonly repeated: readonly ScheduledTrial[]
@@ -66,18 +69,29 @@ export interface ScheduledWork {
 }
 
 const RANDOM: ScheduledTrial = { kind: 'random' }
+/** The random trials that take turns with the experiments after the first tier. */
+const LATE_RANDOM_TRIALS = 8
 /** More than one, so that several threads can share the probes. */
 export const TRIALS_WITH_PROBES = 8
 
 /** Every turn has a trial. `CampaignLength`, `--seeds` or `--time` decides which turn is the last. */
-export function trialAt({ trials, pruned, repeated }: TrialSchedule, turn: number): ScheduledTrial {
-  return [...trials, ...pruned][turn] ?? repeated[(turn - trials.length - pruned.length) % repeated.length]!
+export function trialAt({ trials, probing, pruned, repeated }: TrialSchedule, turn: number): ScheduledTrial {
+  const once = [...trials, ...probing, ...pruned]
+  return once[turn] ?? repeated[(turn - once.length) % repeated.length]!
 }
 
-/**
- * The schedule of a service with the default faults. What is most likely to fail comes first. The probes begin after
- * the first tier, the variants and the bounds, and take turns with the remaining experiments.
- */
+/** Makes so many of the later trials required that there are at least `least`. */
+export function withRequired(schedule: TrialSchedule, least: number): TrialSchedule {
+  const { trials, pruned } = schedule
+  const length = Math.max(least, trials.length)
+  return {
+    ...schedule,
+    trials: Array.from({ length }, (_, turn) => trialAt({ ...schedule, probing: [] }, turn)),
+    pruned: pruned.slice(length - trials.length),
+  }
+}
+
+/** The schedule of a service with the default faults. What is most likely to fail comes first. */
 export function serviceSchedule(work: ScheduledWork): TrialSchedule {
   const experiments = work.sweep.map(faults => experiment(faults, inputsOf(faults, work)))
   const anyFault = work.variants.map(name => variant(name, 'any'))
@@ -85,17 +99,18 @@ export function serviceSchedule(work: ScheduledWork): TrialSchedule {
   const probing = Array.from({ length: TRIALS_WITH_PROBES }, (_, at): ScheduledTrial => {
     return { kind: 'random', probes: { at, of: TRIALS_WITH_PROBES } }
   })
-  // Every third trial of the first tier is no experiment, and none of them has probes.
+  // Every third trial of the first tier is no experiment.
   const length = Math.max(1, required.length, Math.ceil(work.firstTier.length / 2))
   const others = Array.from({ length }, (_, at) => required[at] ?? RANDOM)
   const lackInputs = work.sweep.filter(faults => work.hasSeveralInputs && inputsOf(faults, work) !== 'all')
   const pruned = [...work.covered, ...lackInputs].map(faults => experiment(faults, 'all'))
   return {
     trials: [
-      ...woven(experiments, [...others, ...probing], false),
+      ...woven(experiments, [...others, ...Array.from({ length: LATE_RANDOM_TRIALS }, () => RANDOM)], false),
       ...work.rareFaults.map(randomWith),
       ...work.collisions.map(name => variant(name, 'none')),
     ],
+    probing,
     pruned: woven(pruned, [], true),
     repeated: anyFault.length === 0 ? [RANDOM] : anyFault.flatMap(one => [RANDOM, one, RANDOM]),
   }
@@ -110,7 +125,7 @@ export function plainSchedule({ sweep, bounds }: ScheduledWork, hasRandomTrials:
   const experiments = sweep.map(faults => experiment(faults, 'all'))
   const first = sweep.length === 0 ? [RANDOM] : woven(experiments, [], hasRandomTrials)
   const repeated = hasRandomTrials || sweep.length === 0 ? [RANDOM] : experiments
-  return { trials: [...first, ...bounds.map(bound)], pruned: [], repeated }
+  return { trials: [...first, ...bounds.map(bound)], probing: [], pruned: [], repeated }
 }
 
 /** Races, redeliveries and bounds take turns, so that a short campaign has each kind. */

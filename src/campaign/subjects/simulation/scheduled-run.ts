@@ -10,7 +10,7 @@ import { ConditionSchedule, hasConditionSchedule, hasUsualFaults, NOT_SCHEDULED 
 import { mixesInput, sweptPoints } from './experiment-inputs.ts'
 import type { ScheduleOptions } from './options.ts'
 import { rareFaultsOf } from './rare-faults.ts'
-import { plainSchedule, type ScheduledTrial, serviceSchedule, trialAt, type ScheduledWork } from './schedule.ts'
+import { plainSchedule, type ScheduledTrial, serviceSchedule, trialAt, type ScheduledWork, withRequired } from './schedule.ts'
 import { hasSweep } from './sweep-trials.ts'
 import { isOfService, type TrialContext, type TrialRun } from './trial-context.ts'
 import { isSimulatedService } from '../../../config/workload-kind.ts'
@@ -22,6 +22,7 @@ export interface Scheduled {
   readonly turn: number
   /** As in `TrialSummary`. */
   readonly scheduleLength: number | undefined
+  readonly requiredLength: number | undefined
   readonly isBeforeLastRequired: boolean | undefined
   readonly hasEmptySweep: boolean
   /** The index of the first trial after the first tier. It is undefined if the workload has no sweep. */
@@ -52,10 +53,12 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
   const isFirst = turn === 0 && hasRandomTrials(generate)
   const work = await workOf(context, isFirst ? undefined : conditions, isFirst)
   const hasSweptWork = work.sweep.length > 0
-  const schedule =
-    hasServiceSchedule(options, workload) && hasSweptWork
-      ? serviceSchedule(work)
-      : plainSchedule(work, hasRandomTrials(generate))
+  const hasOwnLength = hasServiceSchedule(options, workload) && hasSweptWork
+  const share = turnsByDefault(job.index, workloads)
+  // The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite.
+  const schedule = hasOwnLength
+    ? withRequired(serviceSchedule(work), workload.kind === 'module' ? share : 0)
+    : plainSchedule(work, hasRandomTrials(generate))
   const entry = trialAt(schedule, turn)
   const faults = entry.kind === 'experiment' ? entry.faults : undefined
   const choice = (await conditions?.choiceOf(entry)) ?? {}
@@ -66,18 +69,16 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
     ...(work.covered.length > 0 && { pruned: work.covered.length }),
   }
   if (isOfService(context) && turn === 0) listSwitchedOff(context.list, context.workload)
-  const share = turnsByDefault(job.index, workloads)
   const usual = options.endsWithSchedule ? share : undefined
-  // The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite.
-  const least = workload.kind === 'module' ? share : 0
-  const own = hasSweptWork ? Math.max(least, schedule.trials.length) : usual
-  const hasOwnLength = hasServiceSchedule(options, workload) && hasSweptWork
-  const required = Math.max(schedule.trials.length, hasOwnLength ? least : share)
+  const required = Math.max(schedule.trials.length, hasOwnLength ? 0 : share)
+  const probing = options.skipsRisks ? 0 : schedule.probing.length
+  const own = hasSweptWork ? required + probing : usual
   return {
     entry,
     run: { seed: job.seed, choice, experiment },
     turn,
     scheduleLength: !hasServiceSchedule(options, workload) ? usual : isFirst ? undefined : own,
+    requiredLength: probing > 0 && !isFirst ? required : undefined,
     // The first trial of a service does not know its bounds yet.
     isBeforeLastRequired:
       conditions !== undefined || hasSweptWork

@@ -54,6 +54,8 @@ export class SimulatedSubject implements Subject<number> {
   /** The number of failing trials by their anomaly. */
   private readonly failing = new Map<string, number>()
   private readonly needNoFault = new Set<string>()
+  /** The number of valid trials by the position of their workload. */
+  private readonly valid = new Map<number, number>()
   private isEndingEarly = false
   /** Whether unknown trials may end the campaign. */
   private countsUnknown: boolean
@@ -193,7 +195,10 @@ export class SimulatedSubject implements Subject<number> {
     const { index } = sent
     this.untold.delete(index)
     this.unfinished.set(index, mayShrink === undefined ? { result: sent } : {})
-    this.scheduler.settle(index, isWanted => {
+    this.scheduler.settle(index, isInTime => {
+      // A worker may have begun the search for risks before a required trial failed.
+      const isWanted = isInTime && this.isScheduled(index)
+      if (isWanted && sent.verdict === 'invalid') this.options.length?.fail(index)
       const isTraced = this.traced.count(sent)
       const summary = isTraced ? sent : asUntraced(sent)
       Object.assign(this.unfinished.get(index)!, { isWanted, isTraced })
@@ -211,7 +216,7 @@ export class SimulatedSubject implements Subject<number> {
   /** A failure whose cause decides whether it is new has to wait for that. Any other is told at once. */
   private tellVerdict(): void {
     for (const [index, summary] of this.untold) {
-      if (!this.scheduler.isNext(index)) continue
+      if (!this.scheduler.isNext(index) || !this.isScheduled(index)) continue
       this.untold.delete(index)
       const { workload, failure } = summary
       if (failure && this.scheduler.isNew(reasonOf(workload, failure.finding))) this.options.onVerdict?.(summary)
@@ -296,7 +301,18 @@ export class SimulatedSubject implements Subject<number> {
     const isValid = verdict === 'valid' && known.length === 0 && clusterBug === undefined
     const best = this.learning?.end(index, { events, reached, isValid })
     if (best !== undefined) this.options.onBlockEnd?.(index, best)
+    if (verdict === 'valid') this.countValid(index)
     this.wake()
+  }
+
+  private countValid(index: number): void {
+    const { length: workloads } = this.workloads
+    const position = index % workloads
+    const valid = (this.valid.get(position) ?? 0) + 1
+    this.valid.set(position, valid)
+    const hasNoOther = valid === Math.floor(index / workloads) + 1
+    if (hasNoOther && valid === this.options.length?.requiredOf(index) && !this.finished.has(index))
+      this.options.onRequiredValid?.(this.workloads[position]!, valid)
   }
 
   private jobAt(index: number): CampaignJob | undefined {

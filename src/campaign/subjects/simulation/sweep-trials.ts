@@ -36,12 +36,16 @@ export class SweepTally {
   /** The indices of the trials within the schedule. Merged campaigns may have the same ones. */
   private readonly scheduled = new Set<number>()
   private scheduleLength: number | undefined
+  private requiredLength: number | undefined
+  private hasFailed = false
 
   add(trial: FinishedTrial): void {
     const { experiment, choice, hasProbes, scheduleLength = this.scheduleLength } = trial
     if (trial.isAfterSchedule !== true && this.scheduled.size < (scheduleLength ?? MAX_WITHOUT_LENGTH))
       this.scheduled.add(trial.index)
     this.scheduleLength = scheduleLength
+    this.requiredLength ??= trial.requiredLength
+    this.hasFailed ||= trial.verdict === 'invalid'
     if (hasProbes) this.others.withProbes++
     if (experiment !== undefined) this.addExperiment(trial, experiment)
     else this.others[choice?.scenario === undefined ? 'random' : choice.variant === undefined ? 'bounds' : 'variants']++
@@ -77,6 +81,7 @@ export class SweepTally {
     const untried = sweep.filter(text => !tried.some(({ round }) => round === text))
     const isComplete = untried.length === 0
     const trialsLeft = this.scheduleLength && Math.max(0, this.scheduleLength - this.scheduled.size)
+    const endsWithRequired = this.scheduled.size === this.requiredLength && this.others.withProbes === 0
     return {
       moments: points,
       planned: sweep.length,
@@ -86,6 +91,7 @@ export class SweepTally {
       ...(!isComplete && { cutShort: 'seeds' }),
       ...(pruned !== undefined && { pruned }),
       ...(trialsLeft && { trialsLeft }),
+      ...(this.hasFailed && endsWithRequired && { skippedRisks: true }),
       ...(isComplete && trialsLeft === 0 && { otherTrials: { ...this.others } }),
     }
   }
