@@ -45,10 +45,16 @@ const codeOfDefinitions = new Set<string>()
 /** What is derived from the state above, on demand. */
 let derived: { labels?: Labels; all?: Masker; credentials?: Masker } = {}
 
+let revelations = 0
+
+/** Rises with each new secret of the project, and each time that a run reveals a credential. */
+export const timesRevealed = (): number => revelations
+
 export function addSecret(secret: KnownSecret): void {
   const key = [secret.source, secret.name, secret.value].join('\0')
   if (ofProject.has(key)) return
   ofProject.set(key, secret)
+  revelations++
   derived = {}
 }
 
@@ -59,6 +65,7 @@ export function addSecret(secret: KnownSecret): void {
  */
 export function addCredential(name: string, value: string, number: number, isKept = true): void {
   if (labels().secrets.has(value) || harmless.has(name)) return
+  revelations++
   const earlier = revealed.get(value)
   revealed.delete(value)
   const source = 'traffic'

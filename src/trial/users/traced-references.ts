@@ -49,13 +49,14 @@ export async function traceFurtherRuns(
     onContinued({ history: masked(longer.history), writes, trace, addedSteps: continued.addedSteps, hasUserCheck })
   }
   if (references === undefined || !isSimulatedService(workload)) return
-  const runs = controlRuns(plan, workload, async (other, given) => {
+  const runTraced: Parameters<typeof controlRuns>[2] = async (other, given) => {
     const trace = new ColumnarTrace()
     const { record: reference } = await run(other, workload, { trace, given })
     if (reference.isDrained && reference.exceededLimit === undefined)
       references.push({ plan: other, history: reference.history, trace, writes: recordedWrites(workload, reference) })
     return reference
-  })
+  }
+  const runs = controlRuns(plan, workload, runTraced, true)
   try {
     await workload.repeatSerially(continued?.run ?? record, continued ? continuedRuns(runs, continued) : runs)
   } catch (error) {

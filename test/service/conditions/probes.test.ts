@@ -8,6 +8,7 @@ import { defineService } from '../../../src/service/hosting/workload/define-serv
 import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
 import type { Scheduled } from '../../../src/campaign/subjects/simulation/scheduled-run.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
+import { OfferedRuns, shareRunsWith } from '../../../src/trial/users/shared-runs.ts'
 import { LONG } from '../../long.ts'
 import { scheduledRuns } from '../definition/variants/scheduled-runs.ts'
 import { stockroom } from '../definition/variants/stockroom.ts'
@@ -91,4 +92,20 @@ it('fails a valid trial whose probe finds a violation within the bounds', LONG, 
   // Once the probe has failed, a later run that hangs leaves the trial with its failure.
   expect([ifHanging.at(-1)?.verdict, ifHanging.at(-1)?.failure?.finding.anomaly]).toEqual(['invalid', 'never-handled'])
   expect([failure?.plan.conditions, conditions?.risks]).toEqual([{ backlog: 40 }, []])
+})
+
+it('has the same result of an experiment if its reference run comes from another thread', LONG, async () => {
+  const offered = new OfferedRuns()
+  /** A new definition has cached nothing, as in a new thread. */
+  const inNewThread = async () => {
+    const service = sessions({ conditions: ALL_OFF, variants: false })
+    const run = await createTrialRunner({ ...OPTIONS, baseSeed: 'a' }, [service])
+    let offers = 0
+    shareRunsWith({ runs: new Map(offered.runs), offer: one => (offers++, offered.add(one)) })
+    const summary = await run(jobAt(1)).finally(() => shareRunsWith(undefined))
+    return { offers, summary: { ...summary, wallMs: 0 } }
+  }
+  const first = await inNewThread()
+  expect([first.offers > 0, first.summary.verdict]).toEqual([true, 'valid'])
+  expect(await inNewThread()).toEqual({ ...first, offers: 0 })
 })

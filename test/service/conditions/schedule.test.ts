@@ -99,7 +99,7 @@ describe('a campaign', () => {
     const others = CATALOGUE.filter(({ name }) => name !== 'abortedRecords')
     const conditions = Object.fromEntries(others.map(({ name }) => [name, false]))
     const options = { generate: optionsWith({}), baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
-    const runs = await scheduledRuns(defineService({ ...FIELDS, conditions }), options, 40)
+    const runs = await scheduledRuns(defineService({ ...FIELDS, conditions }), options, 60)
     const { turn } = runs.find(({ entry }) => entry.kind === 'random' && entry.probes !== undefined)!
     return run({ ...fields, conditions }, '--shard', `${turn + 1}/100`)
   }

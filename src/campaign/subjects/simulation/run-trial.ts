@@ -4,9 +4,14 @@
  * The campaign goes on after a failing trial, unless `--max-failures` ends it.
  */
 import { runInputs } from './experiment-inputs.ts'
-import { isOfService, type Runner, type TrialOutcome } from './trial-context.ts'
+import type { Scheduled } from './scheduled-run.ts'
+import { type CheckedRun, isOfService, type Runner, type TrialOutcome } from './trial-context.ts'
 import { TrialProbes } from './trial-probes.ts'
 import type { TrialStages } from './trial-stages.ts'
+
+/** The campaign ends with the required trials if one of them fails. */
+const withRequiredLength = (run: CheckedRun, { requiredLength }: Scheduled): CheckedRun =>
+  requiredLength === undefined ? run : { ...run, summary: { ...run.summary, requiredLength } }
 
 /** The caller turns an exception into an unknown verdict, which names the user's mistake or the harness's error. */
 export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcome> {
@@ -20,7 +25,7 @@ export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcom
     const executed = await trial.execute(plan) // start the cluster, inject the faults, heal, drain, run the checkers
     const checked = await trial.check(run, plan, executed, scheduled) // find a failure, and see that the faults fired
     probes?.noteErrorPaths(checked)
-    return checked
+    return withRequiredLength(checked, scheduled)
   }
 
   // An experiment runs with each of its inputs until one fails, and gets a second try if its fault does not fire.

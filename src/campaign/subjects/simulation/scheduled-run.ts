@@ -10,7 +10,14 @@ import { ConditionSchedule, hasConditionSchedule, hasUsualFaults, NOT_SCHEDULED 
 import { mixesInput, sweptPoints } from './experiment-inputs.ts'
 import type { ScheduleOptions } from './options.ts'
 import { rareFaultsOf } from './rare-faults.ts'
-import { plainSchedule, type ScheduledTrial, serviceSchedule, trialAt, type ScheduledWork, withRequired } from './schedule.ts'
+import {
+  plainSchedule,
+  type ScheduledTrial,
+  serviceSchedule,
+  trialAt,
+  type ScheduledWork,
+  withRequired,
+} from './schedule.ts'
 import { hasSweep } from './sweep-trials.ts'
 import { isOfService, type TrialContext, type TrialRun } from './trial-context.ts'
 import { isSimulatedService } from '../../../config/workload-kind.ts'

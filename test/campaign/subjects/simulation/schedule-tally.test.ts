@@ -48,6 +48,12 @@ it.each([
   expect(warningLines({ ...outcome, ended: 'complete' } as unknown as CampaignOutcome)).toHaveLength(expected)
 })
 
+it('says that risks were not searched for only if a failure has ended the campaign with its required trials', () => {
+  const skips = (trials: number, verdict: TrialSummary['verdict']) =>
+    sweepOf(upTo(trials), { 1: { verdict, requiredLength: 2 } }).skippedRisks === true
+  expect([skips(2, 'invalid'), skips(2, 'valid'), skips(LENGTH, 'invalid')]).toEqual([true, false, false])
+})
+
 it('claims neither probes that were lost nor an experiment without a verdict', () => {
   const covered = (changes = {}) => coveredParts(sweepOf(upTo(LENGTH), changes)).join()
   expect(covered()).not.toMatch(/some of|without/)

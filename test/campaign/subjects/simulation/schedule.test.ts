@@ -37,16 +37,17 @@ function workWith(writes: number): ScheduledWork {
 }
 
 describe('the schedule of a service', () => {
-  it.each([0, 1, 50])('with %i writes has all its work once, and the probes after the first tier', writes => {
+  it.each([0, 1, 50])('with %i writes has all its work once, and the probes after it', writes => {
     const work = workWith(writes)
-    const { trials } = serviceSchedule(work)
+    const schedule = serviceSchedule(work)
+    const { trials } = schedule
     expect(trials[0]).toEqual({ kind: 'random' })
     expect(trials.flatMap(one => (one.kind === 'experiment' ? [one.faults] : []))).toEqual(work.sweep)
     expect(trials.flatMap(one => (one.kind === 'bound' ? one.choice : []))).toEqual(work.bounds)
-    const shares = trials.flatMap(one => (one.kind === 'random' && one.probes) || [])
+    const all = Array.from({ length: trials.length + 50 }, (_, turn) => trialAt(schedule, turn))
+    const shares = all.flatMap(one => (one.kind === 'random' && one.probes) || [])
     expect(shares.map(share => share.at)).toEqual([...Array(shares[0]!.of).keys()])
-    const lastOfTier = trials.findIndex(one => one.kind === 'experiment' && one.faults === work.firstTier.at(-1))
-    expect(trials.findIndex(one => 'probes' in one)).toBeGreaterThan(lastOfTier)
+    expect(all.findIndex(one => 'probes' in one)).toBe(trials.length)
   })
 
   it('gives all inputs to the first experiment of a fault and to each kill and refusal of a write', () => {
@@ -57,7 +58,8 @@ describe('the schedule of a service', () => {
   it('goes on to the pruned experiments and inputs, and then to random trials and variants', () => {
     const work = workWith(2)
     const schedule = serviceSchedule(work)
-    const later = Array.from({ length: 20 }, (_, nth) => trialAt(schedule, schedule.trials.length + nth))
+    const first = schedule.trials.length + schedule.probing.length
+    const later = Array.from({ length: 20 }, (_, nth) => trialAt(schedule, first + nth))
     const expected = [work.covered[0], work.sweep[5], work.sweep[6], work.sweep[8]]
     expect(later.filter(({ kind }) => kind === 'experiment')).toEqual(
       expected.map(faults => ({ kind: 'experiment', faults, inputs: 'all' })),
@@ -118,6 +120,35 @@ describe('a campaign that ends with its schedules', () => {
   ])('has the same trials with %i threads and %i shards', async (threads, shards) => {
     const results = await Promise.all(shardsOf(shards).map(shard => run([2, 5], threads, shard)))
     expect(indices(results.flat())).toEqual([0, 1, 2, 3, 5, 7, 9])
+  })
+
+  /** Both services have three required trials, and two that search for risks. */
+  async function withRisks(failing: readonly number[], threads: number, more: Partial<CampaignOptions> = {}) {
+    const told: string[] = []
+    const executor: Executor = (options, host) =>
+      executorOf([5, 5], threads)(options, {
+        ...host,
+        onResult: summary =>
+          host.onResult({
+            ...summary,
+            requiredLength: 3,
+            ...(failing.includes(summary.index) && { verdict: 'invalid' }),
+          }),
+      })
+    const onRequiredValid = (name: string, trials: number): void => void told.push(`${name} ${trials}`)
+    return { ran: indices(await run([5, 5], threads, { executor, onRequiredValid, ...more })), told }
+  }
+
+  it.each([1, 20])('searches for risks only if no required trial has failed, with %i threads', async threads => {
+    expect(await withRisks([4], threads)).toEqual({ ran: [0, 1, 2, 3, 4, 5, 7, 9], told: ['service-1 3'] })
+    expect(await withRisks([6], threads)).toEqual({ ran: [...Array(10).keys()], told: ['service-0 3', 'service-1 3'] })
+    expect(await withRisks([], threads, { shard: { index: 0, of: 3 } })).toEqual({ ran: [0, 3, 6, 9], told: [] })
+  })
+
+  it('plans the search for risks of a shard although another shard has failed', () => {
+    const length = new CampaignLength(1)
+    length.learn({ index: 2, verdict: 'invalid', scheduleLength: 8, requiredLength: 4 })
+    expect(shardsOf(2).map(({ shard }) => length.trialsOf(shard))).toEqual([2, 4])
   })
 
   it('runs only the missing trials when it is resumed', async () => {

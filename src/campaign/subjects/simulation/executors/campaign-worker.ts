@@ -16,6 +16,7 @@ import type { Workload } from '../../../../../workloads/contract.ts'
 import type { PortableService } from '../../../../service/hosting/workload/portable-service.ts'
 import { allowSamples, noteStartOfJob } from '../../core/stuck-threads.ts'
 import { callBlocking, type CallLine } from './blocking-calls.ts'
+import { type OtherThreads, type SharedRun, shareRunsWith } from '../../../../trial/users/shared-runs.ts'
 import type { SeedOrigin } from '../../../../stored/seeds/seed-origin.ts'
 
 /** A service that a test has defined, and the line to its closures. */
@@ -34,7 +35,12 @@ export type ToWorker =
       readonly progress: Int32Array
       readonly own?: OwnService | undefined
     }
-  | { readonly job: CampaignJob; readonly explained: readonly string[] }
+  | {
+      readonly job: CampaignJob
+      readonly explained: readonly string[]
+      /** The reference runs of all threads so far. Absent if the campaign has only one thread. */
+      readonly references: OtherThreads['runs'] | undefined
+    }
   /** See `WorkerPool.probe`. It needs no options. */
   | { readonly probe: Plan }
   /** Reply to `failed`. */
@@ -55,6 +61,8 @@ export type FromWorker =
   | { readonly beforeProbe: TrialSummary }
   /** The origin of the plan that runs next. */
   | { readonly origin: SeedOrigin }
+  /** A reference run that other threads may need. */
+  | { readonly reference: SharedRun }
   /** The worker ends, because the user's code has made this call. */
   | { readonly exit: string }
   | { readonly result: TrialSummary }
@@ -105,6 +113,7 @@ async function handle(message: ToWorker): Promise<void> {
   if ('job' in message) {
     noteStartOfJob()
     explained = message.explained
+    shareRunsWith(message.references && { runs: message.references, offer: reference => send({ reference }) })
     return send({ result: await run!(message.job) })
   }
   onProgress = () => void Atomics.add(message.progress, 0, 1)

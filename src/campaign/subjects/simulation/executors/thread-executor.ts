@@ -23,6 +23,7 @@ import { serveCalls } from './blocking-calls.ts'
 import { Progress } from './progress.ts'
 import { RunningAlone } from './running-alone.ts'
 import { ThreadBudget } from './thread-budget.ts'
+import { OfferedRuns } from '../../../../trial/users/shared-runs.ts'
 import { ProcessorShare } from './processor-share.ts'
 
 interface JobLoop extends ThreadOptions {
@@ -32,6 +33,7 @@ interface JobLoop extends ThreadOptions {
   readonly options: WorkerOptions
   readonly host: CampaignHost
   readonly budget: ThreadBudget | undefined
+  readonly references: OfferedRuns | undefined
   /** Shared with the workers: see `ToWorker`. */
   readonly interrupted: Int32Array
   /** Is aborted when one worker has got no further job. */
@@ -79,12 +81,13 @@ export function threadExecutor(threads: number, kept?: WorkerPool, more: ThreadO
     const budget = more.hasBudget === true ? new ThreadBudget(threads, pool.size, remaining) : undefined
     // Other campaigns leave room for one whose number of threads is fixed, too.
     const share = budget ?? (host.remaining && new ProcessorShare())
+    const references = threads > 1 ? new OfferedRuns() : undefined
     const ending = new AbortController()
     setMaxListeners(threads, ending.signal)
     const runAt = (place: number): Promise<void> =>
       new Promise<void>((resolve, reject) =>
         new WorkerLoop(
-          { ...more, pool, place, options, host, budget, interrupted, ending: ending.signal },
+          { ...more, pool, place, options, host, budget, references, interrupted, ending: ending.signal },
           resolve,
           reject,
         ).launch(),
@@ -187,6 +190,7 @@ class WorkerLoop {
     if ('executions' in message) host.onShrinking(this.job!, message.executions)
     else if ('exit' in message) this.exitCall = message.exit
     else if ('beforeProbe' in message) this.beforeProbe = message.beforeProbe
+    else if ('reference' in message) this.loop.references?.add(message.reference)
     else if ('origin' in message) this.begun = message
     else if ('verdict' in message) {
       this.keep(message.verdict, true)
@@ -309,7 +313,8 @@ class WorkerLoop {
       this.resolve()
       return
     }
-    this.send({ job: this.job, explained: this.loop.host.explained?.(this.job) ?? [] })
+    const { host, references } = this.loop
+    this.send({ job: this.job, explained: host.explained?.(this.job) ?? [], references: references?.runs })
   }
 
   private giveUp(loss: Loss): void {
