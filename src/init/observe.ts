@@ -8,6 +8,7 @@ import type { Plan } from '../plan/plan.ts'
 import type { ResolvedService } from '../service/definition/resolved-service.ts'
 import { Sinks } from '../service/definition/sinks.ts'
 import { locateSteps, withTopicsAsResults } from '../service/verdict/observation/locate-steps.ts'
+import { byEntry } from '../service/record/file-digests.ts'
 import type { RunObservation } from '../service/verdict/observation/observation.ts'
 import { observeRun } from '../service/verdict/observation/observe-run.ts'
 import { noRequestedTopics } from '../service/hosting/traffic/requested-topics.ts'
@@ -151,7 +152,9 @@ function unlistedSinks({ steps, unlisted, fileDigests = [], realTime }: RunObser
   const changed = new Set(unlisted?.writes.flatMap(({ sink, time }) => (time >= start ? sink : [])))
   const kept = [...changed].filter(sink => unlisted!.state.some(one => one.sink === sink))
   // The writes of real processes are not seen, but only files that input may have changed have a digest.
-  return [...new Set([...kept, ...(realTime ? fileDigests.map(({ sink }) => sink) : [])])]
+  // Python compiles a module at its first import, to the same bytes in each run.
+  const files = realTime ? fileDigests.filter(({ name }) => !name.includes('__pycache__/')) : []
+  return [...new Set([...kept, ...byEntry(files).keys()])]
 }
 
 type Work = Pick<

@@ -1,5 +1,6 @@
 /** Stands for a file in which no side effect of an input can be told apart, such as a counter or an embedded database. */
 import { createHash } from 'node:crypto'
+import { groupBy } from '../../base/group-by.ts'
 import { isText } from '../definition/feeds/encoded-ids.ts'
 
 export interface FileDigest {
@@ -19,3 +20,14 @@ export const digestOf = (name: string, sink: string, bytes: Uint8Array | undefin
   digest: bytes && createHash('sha256').update(bytes).digest('base64'),
   hasLines: bytes !== undefined && isText(bytes),
 })
+
+const MAX_SINKS_OF_FOLDER = 3
+
+/** Groups the files by their entry in `sinks`. An embedded database fills a folder, which one entry should cover. */
+export function byEntry(files: readonly FileDigest[]): ReadonlyMap<string, readonly FileDigest[]> {
+  const folderOf = ({ sink }: FileDigest): string => sink.replace(/^(file \{disk\}\/[^/]+\/).*/s, '$1*')
+  const inFolder = groupBy(files, folderOf)
+  const isCrowded = (folder: string): boolean =>
+    new Set(inFolder.get(folder)!.map(({ sink }) => sink)).size > MAX_SINKS_OF_FOLDER
+  return groupBy(files, file => (isCrowded(folderOf(file)) ? folderOf(file) : file.sink))
+}

@@ -97,12 +97,16 @@ export class RunFiles {
     }
   }
 
-  /** The folders in which `changed` finds every change. */
-  get covered(): readonly string[] {
-    return [...(this.project?.roots ?? []), ...(this.project?.layered ?? [])]
+  get projectRoots(): readonly string[] {
+    return this.project?.roots ?? []
   }
 
-  /** Lists what the processes have written to the layer or the copy. They must have exited. */
+  /** The folders in which `changed` finds every change. */
+  get covered(): readonly string[] {
+    return [...this.projectRoots, ...(this.project?.layered ?? [])]
+  }
+
+  /** Lists what the processes have written to the layer or the copy so far. */
   changed(): readonly ChangedFile[] {
     return [...(this.layer?.changed() ?? []), ...(this.copy?.changed() ?? [])]
   }

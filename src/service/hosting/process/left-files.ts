@@ -41,7 +41,7 @@ export interface FileReading {
 export interface FilePlaces {
   /** The folder of the file with the definition. */
   readonly folder: string
-  readonly files: Pick<RunFiles, 'changed' | 'covered'>
+  readonly files: Pick<RunFiles, 'changed' | 'covered' | 'projectRoots'>
   /** The `{disk}` of each instance. */
   readonly disks: readonly string[]
 }
@@ -84,11 +84,13 @@ export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFil
     room -= bytes?.length ?? 0
     const hasIds = bytes !== undefined && (hasInput(name) || (isText(bytes) && hasInput(bytes.toString('latin1'))))
     if (!isResult && !hasIds) {
-      if (mayHoldState) digests.push(digestOf(name, folderSinkOf(sink), bytes))
+      if (mayHoldState) digests.push(digestOf(name, sink, bytes))
     } else if (bytes === undefined) {
       problem ??= `${sink} is a result, but was not compared: ${fits ? 'it cannot be read' : LIMITS}`
-    } else if (!hasIds && !isText(bytes)) {
-      problem ??= `${sink} is a result, but is binary, so other bytes may hold the same data. ${KEEP_READABLE}`
+    } else if (!hasIds && bytes.includes(0)) {
+      problem ??=
+        `${sink} is a result, but is binary, so other bytes may hold the same data. ` +
+        `${KEEP_READABLE}, or give it the role \`bookkeeping\`, which leaves it unchecked`
     } else {
       // What the user's own file holds is no result, and must stay out of the recording.
       const old = (isResult && !hasInput(name) && keptStartOf(file, bytes)?.toString('latin1')) || ''
@@ -129,7 +131,7 @@ function namedFiles(places: FilePlaces, { sinks, hide, beforeInput, beforeStop }
     const given = sinkOfFile(plain, entries)
     const { sink, isListed } = given.isListed ? given : sinkOfFile(name, entries)
     const isResult = isListed && isResultFile(sink, sinks)
-    const isOwn = !plain.startsWith('/')
+    const isOwn = !plain.startsWith('/') || places.files.projectRoots.some(one => isWithin(file.path, one))
     const isChanged = beforeInput.get(file.stored) !== stampOf(file.stats)
     // A service may save its state only when it stops. Launchers such as npm then write their logs, but in the home.
     const mayHoldState = isOwn || busyFolders.has(dirname(file.stored))
@@ -139,9 +141,6 @@ function namedFiles(places: FilePlaces, { sinks, hide, beforeInput, beforeStop }
     .map(named)
     .sort((a, b) => a.rank - b.rank || (a.name < b.name ? -1 : 1))
 }
-
-/** An embedded database fills a folder with files, whose names vary, and one line of `sinks` should cover them all. */
-const folderSinkOf = (sink: string): string => sink.replace(/^(file \{disk\}\/[^/]+\/).*/s, '$1*')
 
 const isResultFile = (sink: string, sinks: FileReading['sinks']): boolean =>
   parseSink(sink).kind === 'file' && sinks[sink]!.role !== 'bookkeeping'

@@ -9,18 +9,36 @@ import { groupBy } from '../../../base/group-by.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { FileDigest } from '../../record/file-digests.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import type { TrialReferences } from '../trial-references.ts'
+import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 
-/** Returns one file of each sink that input changes without faults, and that the trial has left otherwise. */
-export async function differingFiles(references: TrialReferences, sinks: Sinks): Promise<readonly FileDigest[]> {
-  const differing = (reference: RunObservation): readonly FileDigest[] =>
-    [...groupBy(reference.fileDigests ?? [], ({ sink }) => sink)].flatMap(([sink, expected]) => {
-      const actual = (references.trial.fileDigests ?? []).filter(one => one.sink === sink)
-      if (sinks.of(sink).role !== 'result' || areEqual(expected, actual)) return []
-      return expected.find(({ hasLines }) => !hasLines) ?? expected[0]!
-    })
-  // The cheapest run may have other steps or another order, so it can only confirm the files.
-  return differing(await references.cheapest()).length === 0 ? [] : differing(await references.quick())
+export interface FileDifferences {
+  /** The files that input changes without faults, and that the trial has left otherwise. */
+  readonly differing: readonly FileDigest[]
+  /** The sinks that only the trial has changed, such as a log of starts. They have nothing to be compared with. */
+  readonly onlyAfterFaults: readonly string[]
+}
+
+export async function compareFiles(references: TrialReferences, sinks: Sinks): Promise<FileDifferences> {
+  const filesOf = ({ fileDigests = [] }: RunObservation) =>
+    groupBy(
+      fileDigests.filter(({ sink }) => sinks.of(sink).role === 'result'),
+      ({ sink }) => sink,
+    )
+  const actual = filesOf(references.trial)
+  const differencesFrom = (reference: RunObservation): FileDifferences => {
+    const expected = filesOf(reference)
+    return {
+      differing: [...expected].flatMap(([sink, files]) => (areEqual(files, actual.get(sink) ?? []) ? [] : files)),
+      onlyAfterFaults: [...actual.keys()].filter(sink => !expected.has(sink)),
+    }
+  }
+  const cheapest = await references.cheapest()
+  const first = differencesFrom(cheapest)
+  // A run in another order can only confirm the files, and the baseline, whose files hold all its steps, not even that.
+  const isConfirmed = cheapest === references.shared ? filesOf(cheapest).size === 0 : first.differing.length === 0
+  if (isConfirmed) return first
+  const quick = await references.quick()
+  return isFailedRun(quick) ? { ...first, differing: [...filesOf(cheapest).values()].flat() } : differencesFrom(quick)
 }
 
 /** Several instances may each have the same file. */

@@ -8,13 +8,13 @@
 import { count, listed } from '../../../base/text/words.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { KEEP_READABLE } from '../../record/file-digests.ts'
+import { byEntry, KEEP_READABLE } from '../../record/file-digests.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import type { StateResult } from '../comparison.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { TrialReferences } from '../trial-references.ts'
 import { differingSinks } from './compare-state.ts'
-import { differingFiles } from './file-differences.ts'
+import { compareFiles } from './file-differences.ts'
 
 const MAX_NAMED = 8
 
@@ -27,14 +27,18 @@ export async function withUnlistedSinks(
 ): Promise<StateResult> {
   if (state.isPartial || state.differences.length > 0 || state.unknown !== undefined) return state
   const { undecided, coverage } = await compareUnlisted(references, sinks, definition)
-  const files = (await differingFiles(references, sinks)).filter(({ sink }) => !undecided.includes(sink))
-  const [withLines, unreadable] = [true, false].map(wanted =>
-    files.flatMap(({ sink, hasLines }) => (hasLines === wanted ? sink : [])),
-  )
-  const text = [choiceText([...undecided, ...withLines!], sinks), unreadableText(unreadable!, sinks)].flat().join('. ')
+  const { differing, onlyAfterFaults } = await compareFiles(references, sinks)
+  const files = [...byEntry(differing.filter(({ sink }) => !undecided.includes(sink)))]
+  const withLines = files.flatMap(([entry, all]) => (all.every(({ hasLines }) => hasLines) ? entry : []))
+  const unreadable = files.flatMap(([entry]) => (withLines.includes(entry) ? [] : entry))
+  const text = [choiceText([...undecided, ...withLines], sinks), unreadableText(unreadable, sinks)].flat().join('. ')
+  const known = [...state.coverage, ...coverage]
+  const uncompared = onlyAfterFaults
+    .filter(sink => !known.some(one => one.sink === sink))
+    .map(sink => ({ sink, role: 'result', compared: [], uncompared: [] }) as const)
   return {
     ...state,
-    coverage: [...state.coverage, ...coverage],
+    coverage: [...known, ...uncompared],
     unknown: text === '' ? undefined : { code: 'sink-role-needed', text },
   }
 }

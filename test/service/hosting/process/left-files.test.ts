@@ -5,6 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import { filesBelow } from '../../../../src/backend/processes/files/changed-files.ts'
 import { ProjectCopy } from '../../../../src/backend/processes/files/project-copy.ts'
 import { type FileReading, readLeftFiles, stampFiles } from '../../../../src/service/hosting/process/left-files.ts'
+import { byEntry, digestOf } from '../../../../src/service/record/file-digests.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 
 afterAll(removeFolders)
@@ -21,7 +22,7 @@ function diskWith(files: Readonly<Record<string, string>>): string {
 
 const read = (disks: readonly string[], sinks: FileReading['sinks'] = {}, covered = ['/shop']) =>
   readLeftFiles(
-    { folder: '/shop', files: { changed: () => [], covered }, disks },
+    { folder: '/shop', files: { changed: () => [], covered, projectRoots: [] }, disks },
     { ...UNSTAMPED, sinks, isInput: id => id === 1_000_001, hide: text => text.replaceAll('hunter2', '[KEY]') },
   )
 
@@ -45,15 +46,26 @@ it('a binary file without an id in its path cannot be a result', () => {
 it('a file of the start has no digest, nor has one that a launcher writes to the home at the end', () => {
   const disk = diskWith({ pid: '7' })
   const home = emptyFolder()
-  for (const folder of [`${home}/.npm`, `${home}/.shop`, `${disk}/store`]) mkdirSync(folder)
-  const places = { folder: '/shop', files: { changed: () => filesBelow(home, '/home'), covered: [] }, disks: [disk] }
+  for (const folder of [`${home}/.npm`, `${home}/.shop`, `${home}/billing`]) mkdirSync(folder)
+  const places = {
+    folder: '/shop',
+    files: { changed: () => filesBelow(home, '/home'), covered: [], projectRoots: ['/home/billing'] },
+    disks: [disk],
+  }
   const beforeInput = stampFiles(places)
   writeFileSync(`${home}/.shop/db-wal`, '\0')
   const beforeStop = stampFiles(places)
   rmSync(`${home}/.shop/db-wal`)
-  for (const path of [`${home}/.npm/debug.log`, `${home}/.shop/db`, `${disk}/store/saved`]) writeFileSync(path, '\0')
+  for (const path of [`${home}/.npm/debug.log`, `${home}/.shop/db`, `${home}/billing/saved`]) writeFileSync(path, '\0')
   const { digests } = readLeftFiles(places, { beforeInput, beforeStop, sinks: {}, isInput: () => false, hide: String })
-  expect(digests.map(({ sink }) => sink)).toEqual(['file {disk}/store/*', 'file /home/.shop/db'])
+  expect(digests.map(({ sink }) => sink)).toEqual(['file /home/billing/saved', 'file /home/.shop/db'])
+})
+
+it('one entry covers a folder of many files, but not one of a few', () => {
+  const names = ['store/CURRENT', 'store/LOG', 'store/LOCK', 'store/a/b.sst', 'data/total', 'data/cache.bin']
+  const files = names.map(name => digestOf(name, `file {disk}/${name}`, undefined))
+  const entries = ['store/*', 'data/total', 'data/cache.bin'].map(name => `file {disk}/${name}`)
+  expect([...byEntry(files).keys()]).toEqual(entries)
 })
 
 it('no link is followed', () => {
@@ -88,7 +100,11 @@ it.each([
 
 function readChange(original: string, changed: string, name = 'ledger') {
   const folder = realpathSync(diskWith({ [name]: original }))
-  const files = { changed: () => filesBelow(diskWith({ [name]: changed }), folder), covered: [folder] }
+  const files = {
+    changed: () => filesBelow(diskWith({ [name]: changed }), folder),
+    covered: [folder],
+    projectRoots: [folder],
+  }
   const { results, problem } = readLeftFiles(
     { folder, files, disks: [] },
     { ...UNSTAMPED, sinks: { 'file *': RESULT }, isInput: id => id === 1_000_001, hide: text => text },

@@ -56,7 +56,7 @@ it('a total and binary state without ids leave the trial unknown', async () => {
   const { code, output } = await redeliver('total journal compiles starts')
   expect(output).toContain(choiceFor('file total'))
   expect(output).toContain("add to `sinks`: 'file journal.db': { role: 'bookkeeping' }")
-  expect(output).not.toMatch(/starts\.log|handler\.bin/)
+  expect(output).not.toMatch(/'file starts\.log'|handler\.bin/)
   expect(code).toBe(2)
 })
 
@@ -69,7 +69,8 @@ it('a file for each record passes, beside a declared log and state, a log of sta
   const sinks = { 'file audit.log': { role: 'bookkeeping' }, 'file journal.db': { role: 'bookkeeping' } }
   const { code, output } = await redeliver('receipts audit starts journal compiles', { sinks })
   expect([code, output]).toEqual([0, expect.stringMatching(/values of .*file receipt-\*\.txt/)])
-  expect(output).not.toMatch(/starts\.log|handler\.bin/)
+  expect(output).toContain('values of file starts.log (not compared)')
+  expect(output).not.toContain('handler.bin')
 })
 
 it('a service that writes only files gets no fault, and so does not pass', async () => {
