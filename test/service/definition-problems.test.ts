@@ -18,6 +18,32 @@ function problemOf(given: object): string {
   return 'none'
 }
 
+describe('a name in braces', () => {
+  const command = { entry: undefined, command: ['node', 'main.js'] }
+
+  it.each([
+    ['{kafak}', { env: { BROKERS: '{kafak}' } }],
+    ['{KAFKA}', { env: { BROKERS: '{KAFKA}' } }],
+    ['{mongo}', { env: { URL: '{mongo}' } }],
+    ['{postgress}', { env: { URL: '{postgress}?sslmode=disable' } }],
+    ['{kafka.brokers}', { ...command, env: { BROKERS: '{kafka.brokers}' } }],
+    ['{prot}', { ...command, command: ['node', 'main.js', '--listen=:{prot}'] }],
+    ['{postgres.hots}', { setup: 'migrate -h {postgres.hots}' }],
+    ['{redsi}', { services: { prices: { entry: GOOD.entry, env: { URL: '{redsi}' } } } }],
+  ])('is refused if it nearly is a placeholder: %s', (name, given) => {
+    expect(problemOf(given)).toContain(`has the unknown placeholder ${name} in `)
+  })
+
+  it.each([
+    '{kafka.host}:{kafka.port}',
+    '{task}',
+    'http://{host}/{id}?by={sort}',
+    '${KAFAK}',
+    'app-{instanceId}',
+    'const {Kafka} = k',
+  ])('stays in %s', value => expect(problemOf({ ...command, env: { VALUE: value } })).toBe('none'))
+})
+
 describe('a definition of services', () => {
   it('is accepted with what it needs', () => {
     expect(problemOf({})).toBe('none')

@@ -13,6 +13,7 @@ import { checkRequests } from '../hosting/requests/problems.ts'
 import { STORE_NAMES, STORES, storesOf } from './stores.ts'
 import { checkEntities } from './input/entity-problems.ts'
 import { checkOwnDatabases } from './own-databases.ts'
+import { checkPlaceholders } from './placeholder-problems.ts'
 import { checkSinks } from './sink-problems.ts'
 import { checkApi } from '../hosting/api/problems.ts'
 import { resolveService, usesDefaultCheck } from './resolve-service.ts'
@@ -127,6 +128,7 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
         `${FROM_FOLDER}; a program that must be built needs its build first`,
       )
   }
+  checkPlaceholders(program, place, refuse)
   if (!existsSync(resolve(folder, cwd)))
     refuse(`has cwd: ${shown(cwd)}${place}`, `a folder that exists; ${FROM_FOLDER}`)
   for (const file of [envFile].flat())

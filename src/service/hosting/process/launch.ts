@@ -209,6 +209,14 @@ function placeholders(addresses: InstanceAddresses, ownDatabase: string | undefi
   return new Map(Object.entries(values).map(([name, value]) => [name, String(value)]))
 }
 
+/** The names do not depend on the addresses, so any will do. */
+export function placeholderNames(): readonly string[] {
+  const databases = Object.fromEntries(DATABASE_NAMES.map(name => [name, 0])) as InstanceAddresses['databases']
+  const ports = { brokers: [0], databases, http: 0, registry: 0, own: 0, nowhere: 0, origins: [] }
+  const files = { disk: '', authority: { file: '', trustStore: '' } }
+  return [...placeholders({ host: '', instance: 1, ...ports, ...files }, undefined).keys()]
+}
+
 /** Returns the joined text of the Spring configuration files whose names match. */
 function resourcesIn(cwd: string, names: RegExp): string {
   const texts = ['.', 'config', 'src/main/resources'].flatMap(name => {
