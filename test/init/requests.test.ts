@@ -53,6 +53,46 @@ it("joins the paths of Express's nested routers", () => {
   expect(routers.routes).toEqual(['/v1', '/v2'].map(start => ({ method: 'POST', path: `${start}/orders/:id/pay` })))
 })
 
+it.each([
+  ['4', (stack: object[]) => ({ set() {}, lazyrouter() {}, _router: { stack } })],
+  ['5', (stack: object[]) => ({ set() {}, router: { stack } })],
+])('finds the routes of an application that is mounted in another of Express %s', (_, application) => {
+  const routers = new Routers()
+  const refund = { route: { methods: { post: true } } }
+  const mount = { handle() {} }
+  routers.layers.set(refund, '/refunds').set(mount, '/admin')
+  routers.apps.set(mount, application([refund]))
+  expect(routers.routes).toEqual([{ method: 'POST', path: '/admin/refunds' }])
+})
+
+it('joins the prefixes of koa-mount', () => {
+  const routers = new Routers()
+  const mount = routers.followKoaMount(() => () => {})
+  const router = { stack: [{ methods: ['POST'], path: '/refunds' }] }
+  routers.koa.add(router)
+  mount('/v1', { middleware: [mount('/admin', { router })] })
+  expect(routers.routes).toEqual([{ method: 'POST', path: '/v1/admin/refunds' }])
+})
+
+it("asks a consumer's router for routes that the source does not spell out", LONG, async () => {
+  const cwd = installed({
+    'node_modules/find-my-way/index.js': `function Router() { this.routes = new Map() }
+      Router.prototype.on = function on (method, path, handler) {
+        this.routes.set(method + path, handler)
+      }
+      module.exports = () => new Router()`,
+    'main.js': `const router = require('find-my-way')()
+      const print = id => fetch('http://labels.example/', { method: 'PUT', body: String(id) })
+      router.on('post'.toUpperCase(), ['', 'api', 'labels'].join('/'), body => print(body.labelId))
+      require('node:http').createServer(async (request, response) => {
+        await router.routes.get(request.method + request.url)(JSON.parse(await require('node:stream/consumers').text(request)))
+        response.end()
+      }).listen(3000);${program({ handler: 'await print(record.parcelId)' })}`,
+  })
+  const { stdout } = await trial(cwd, 'init')
+  expect(configIn(cwd), stdout).toContain("path: '/api/labels'")
+})
+
 it('finds the program that replies on a topic', () => {
   const nest = (decorator: string, body = ''): string =>
     `import '@nestjs/microservices'; Transport.KAFKA; class A { @${decorator} take() { ${body} } }`

@@ -44,9 +44,12 @@ export async function learnRequests(known: LearnedService, learning: RequestLear
   const { service, observed, hasSideEffects } = known
   const code = codeOf(service)
   const ports = observed && observed.runState.loadBalancer.ports.get(service.name)
-  if (ports === undefined || (service.isConsumer && !hasRoute(code))) return known
+  if (ports === undefined) return known
+  // The server of a consumer may only be for health checks. Its router knows routes that the source does not spell out.
+  const candidates = service.isConsumer && !hasRoute(code) ? [] : routesIn(code)
   const idHeaders = [...new Set(code.words.map(word => word.toLowerCase()))].filter(word => ID_HEADER.test(word))
-  const { draft, routes, found, writing } = await search(known, learning, { candidates: routesIn(code), idHeaders })
+  const { draft, routes, found, writing } = await search(known, learning, { candidates, idHeaders })
+  if (candidates.length + routes.length === 0) return known
   const others = (kept: readonly FoundRoute[]): readonly string[] =>
     writing
       .filter(route => !kept.some(one => one.route === route))

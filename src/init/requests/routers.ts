@@ -24,8 +24,18 @@ const REWRITES: readonly (readonly [RegExp, RegExp, string])[] = [
     /this\.handle = fn/,
     `${ROUTERS}.layers.set(this, path);$&`,
   ],
+  [
+    /\/express\w*\/lib\/application\.js$/,
+    /fn\.emit\('mount', this\)/,
+    `${ROUTERS}.apps.set(router.stack.at(-1), fn);$&`,
+  ],
   [/\/find-my-way\/index\.js$/, /\.on = function on \(method, path.*\{/, `$&${ROUTERS}.add(method, path);`],
-  [/\/(?:@koa\/|koa-)router\/.*\.m?js$/, /dispatch\w*\.router = this/, `${ROUTERS}.koa.add(this);$&`],
+  [
+    /\/(?:@koa\/|koa-)router\/.*\.m?js$/,
+    /dispatch\w*\.router = this|return Object\.assign\(dispatch\w*, \{ router: this/,
+    `${ROUTERS}.koa.add(this);$&`,
+  ],
+  [/\/koa-mount\/index\.js$/, /module\.exports = mount/, `module.exports = ${ROUTERS}.followKoaMount(mount)`],
   [/\/hono\/dist\/(?:cjs\/)?hono-base\.js$/, /this\.routes\.push\(r\)/, `${ROUTERS}.add(r.method, r.path);$&`],
   // Fastify's response names only the first validation error, without its field, so the errors are captured here.
   [
@@ -45,15 +55,37 @@ export function routerRewriterOf(file: string): ((source: string) => string) | u
 export class Routers {
   /** The layers of Express, each with its path. */
   readonly layers = new Map<Foreign, unknown>()
+  /** The Express applications that are mounted in others, by the layer that leads there. */
+  readonly apps = new Map<Foreign, Foreign>()
   readonly koa = new Set<Foreign>()
+  /** What koa-mount has mounted, by the middleware that it has returned. */
+  private readonly koaMounts = new Map<Foreign, { readonly prefix: string; readonly mounted: Foreign }>()
   private readonly added: Route[] = []
 
   add(methods: unknown, paths: unknown): void {
     this.added.push(...routesOf(methods, paths))
   }
 
+  followKoaMount(mount: (...given: Foreign[]) => Foreign): typeof mount {
+    return (...given) => {
+      const middleware = mount(...given)
+      const [prefix, mounted] = typeof given[0] === 'string' ? given : ['', given[0]]
+      if (middleware !== mounted) this.koaMounts.set(middleware, { prefix, mounted })
+      return middleware
+    }
+  }
+
   get routes(): readonly Route[] {
-    const ofKoa = [...this.koa].flatMap(({ stack }) => stack.flatMap((one: Foreign) => routesOf(one.methods, one.path)))
+    const ofKoa = [...this.koa].flatMap(router =>
+      this.koaPrefixesOf(middleware => middleware.router === router, 0).flatMap(prefix =>
+        router.stack.flatMap((one: Foreign) =>
+          routesOf(
+            one.methods,
+            textsIn(one.path).map(path => `${prefix}/${path}`),
+          ),
+        ),
+      ),
+    )
     const ofExpress = [...this.layers.keys()].flatMap(layer =>
       layer.route?.methods === undefined ? [] : routesOf(Object.keys(layer.route.methods), this.pathsOf(layer, 0)),
     )
@@ -62,11 +94,26 @@ export class Routers {
 
   /** A router may be mounted in several places, and at a list of paths. */
   private pathsOf(layer: Foreign, depth: number): readonly string[] {
-    const mounts = depth > 8 ? [] : [...this.layers.keys()].filter(({ handle }) => handle?.stack?.includes?.(layer))
+    const leadsToIt = (mount: Foreign) => routerOf(this.apps.get(mount) ?? mount.handle)?.stack?.includes?.(layer)
+    const mounts = depth > MAX_DEPTH ? [] : [...this.layers.keys()].filter(leadsToIt)
     const prefixes = mounts.length === 0 ? [''] : mounts.flatMap(mount => this.pathsOf(mount, depth + 1))
     return prefixes.flatMap(prefix => textsIn(this.layers.get(layer)).map(path => `${prefix}/${path}`))
   }
+
+  private koaPrefixesOf(isMeant: (middleware: Foreign) => boolean, depth: number): readonly string[] {
+    const mounts = [...this.koaMounts].filter(([, { mounted }]) => [mounted.middleware ?? mounted].flat().some(isMeant))
+    if (mounts.length === 0 || depth > MAX_DEPTH) return ['']
+    return mounts.flatMap(([middleware, { prefix }]) =>
+      this.koaPrefixesOf(one => one === middleware, depth + 1).map(outer => `${outer}/${prefix}`),
+    )
+  }
 }
+
+const MAX_DEPTH = 8
+
+/** An application has its router in `router`, but Express 4 has it in `_router`, and throws at the other name. */
+const routerOf = (handler: Foreign): Foreign =>
+  handler?.set === undefined ? handler : handler.lazyrouter === undefined ? handler.router : handler._router
 
 const textsIn = (given: unknown): readonly string[] => [given].flat().filter(one => typeof one === 'string')
 
