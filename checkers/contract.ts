@@ -177,6 +177,8 @@ export interface CheckResult {
   readonly sinkWithoutRole?: string
   /** With the verdict `unknown`: its reason does not depend on faults, so further trials would show nothing. */
   readonly isHopeless?: true
+  /** Only of services: the line of the definition that would declare the reason for an unknown verdict as intended. */
+  readonly declaration?: Declaration
   /** With the verdict `unknown`: the service works in this trial, but a single instance does not finish its input. */
   readonly isReferenceStuck?: true
   /** Only of users' services and workloads; absent: none. */
@@ -184,6 +186,9 @@ export interface CheckResult {
   /** Only of services: damage that an exemption has allowed, and for which the definition states no limit. */
   readonly risks?: readonly AllowedDamage[]
 }
+
+/** A line for `sinks`, or one for the feed of a topic. */
+export type Declaration = { readonly accept: string } | { readonly acceptInFeed: string; readonly topic: string }
 
 /** What a service has done badly without any fault, or (`call`) when a call got no response. It fails no trial. */
 export interface Note {

@@ -17,7 +17,7 @@ export interface UnknownReason {
   readonly reasonCode: ReasonCode | undefined
 }
 
-export type UnknownVerdict = Pick<CheckResult, 'isHopeless' | 'isReferenceStuck'> & UnknownReason
+export type UnknownVerdict = Pick<CheckResult, 'isHopeless' | 'isReferenceStuck' | 'declaration'> & UnknownReason
 
 type MayHaveReason = { readonly [Key in keyof UnknownReason]?: UnknownReason[Key] | undefined }
 

@@ -182,9 +182,7 @@ function sinksText({ sinks = {}, proposedSinks = {}, relayedTopics = [] }: Draft
     ]
     if (proposed === undefined) return written.length === 0 ? `${start}{}` : block(start, written, '{}', 2)
     const { settings, saw } = proposed
-    const code = Object.entries(settings)
-      .map(([key, value]) => `${key}: ${Array.isArray(value) ? listed(value) : value === true || quoted(value)}`)
-      .join(', ')
+    const code = settingsCode(settings)
     const hides = hiddenBy(settings)
     // Even an empty entry would declare the sink as a result.
     if (role === undefined) return proposedText({ code: `${start}{ ${code} }`, saw, hides })
@@ -193,7 +191,15 @@ function sinksText({ sinks = {}, proposedSinks = {}, relayedTopics = [] }: Draft
   return field('sinks', entries, '{}').flatMap(text => [SINKS, text])
 }
 
-function hiddenBy({ role, optional, delivery, ignore, allowed = [] }: SinkDefinition): string {
+export const settingsCode = (settings: SinkDefinition): string =>
+  Object.entries(settings)
+    .map(
+      ([key, value]) =>
+        `${key}: ${Array.isArray(value) ? listed(value) : typeof value === 'string' ? quoted(value) : value}`,
+    )
+    .join(', ')
+
+export function hiddenBy({ role, optional, delivery, ignore, allowed = [] }: SinkDefinition): string {
   if (role === 'dead-letter') return 'the loss of each input that ends there'
   if (role === 'bookkeeping') return 'all that is lost, repeated or wrong there'
   const harms = [

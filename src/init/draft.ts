@@ -157,6 +157,7 @@ export interface Observed extends ServiceWatch {
     readonly reads: ReadonlySet<string>
     readonly writes: ReadonlySet<string>
     readonly lookedUp: ReadonlySet<string>
+    readonly missing: ReadonlySet<string>
     readonly groups: ReadonlySet<string>
   }
   /** The input records that the service had to process. The list is empty if it never fetched a record. */

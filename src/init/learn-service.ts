@@ -18,7 +18,7 @@ import { subscribedTopics, TopicsLearner } from './learners/topics-learner.ts'
 import { VariablesLearner } from './learners/variables-learner.ts'
 import { absentSystems, type Obstacle, obstacleOf } from './obstacles.ts'
 import { isReading } from './progress.ts'
-import { withSinks } from './propose-sinks.ts'
+import { resultsIn, sinksOf, withSinks } from './propose-sinks.ts'
 import { isForFailures } from './records/outcome.ts'
 import { RecordsLearner } from './records/records-learner.ts'
 import { subjectsLearner } from './records/schemas.ts'
@@ -144,9 +144,6 @@ export async function learnService(
   return { ...learned, withRequests: async () => (isSearched ? learnRequests(learned, ofRequests) : learned) }
 }
 
-const sinksOf = ({ sideEffects }: ObservedRecord): readonly string[] =>
-  sideEffects.map(({ sink, seeded }) => seeded?.sink ?? sink)
-
 /** A service that rejects its input reports every record. A sink that only some records reach may hold its results. */
 const failureSinks = (records: readonly ObservedRecord[]): readonly string[] =>
   records.flatMap(record => {
@@ -160,15 +157,12 @@ const failureSinks = (records: readonly ObservedRecord[]): readonly string[] =>
 export function finalDraft({ service, draft, observed, hasSideEffects }: LearnedService): Draft {
   const { records = [], written = [], tables = [], topics } = observed ?? {}
   const reads = [...(topics?.reads ?? [])]
-  const withIds = records.flatMap(sinksOf)
-  // A topic that the service also reads is no result. If a retry topic counted as one, a later loss would be hidden.
-  const ends = written.filter(sink => !reads.some(topic => sinkName('topic', topic) === sink))
   // A config without a checked feed does not load. So the feeds are checked even if their records only led to failures.
   const onlyFails = !hasSideEffects && draft.feeds.every(({ fields }) => 'checked' in fields)
   return withSinks(onlyFails ? { ...draft, feeds: draft.feeds.map(checked) } : draft, {
     project: service.sources.project,
     files: ownFiles(service),
-    results: hasSideEffects ? [...withIds, ...ends] : [],
+    results: hasSideEffects ? resultsIn(observed!) : [],
     failures: onlyFails ? failureSinks(records) : [],
     reads,
     observed,

@@ -4,6 +4,7 @@
  */
 import { stripVTControlCharacters } from 'node:util'
 import { isOwnTopic } from '../service/definition/sinks.ts'
+import { idsIn } from '../service/side-effects.ts'
 import { errorsOfEveryRecord } from './doctor/remarks.ts'
 import { namesDeadLetters } from '../base/names/dead-letter-names.ts'
 import type { Draft, Observed, ObservedRecord } from './draft.ts'
@@ -60,6 +61,21 @@ export function whyBroken(observed: Observed): string | undefined {
 /** The topics that the service has asked for, and has then neither read nor written. They may not exist. */
 export const unusedTopics = ({ topics: { lookedUp, reads, writes, groups } }: Observed): readonly string[] =>
   [...lookedUp].filter(topic => !reads.has(topic) && !writes.has(topic) && !isOwnTopic(topic, groups))
+
+/**
+ * The topics that the service has written, or has not found, and that the definition lacks. A name with a record's id
+ * is left out, because it changes in each trial.
+ */
+export function unlistedTopics({ topics, service }: Observed): readonly string[] {
+  const { feeds = [], writes = [] } = service?.definition ?? {}
+  return [...new Set([...topics.writes, ...topics.missing])].filter(
+    topic =>
+      ![...feeds, ...writes].some(({ name }) => name === topic) &&
+      !topics.reads.has(topic) &&
+      !isOwnTopic(topic, topics.groups) &&
+      idsIn(topic).size === 0,
+  )
+}
 
 /** True if a real process should take HTTP requests but never listened. Other records cannot change that. */
 export const hasNoServer = ({ fields }: Draft, { process, runState }: Observed): boolean =>

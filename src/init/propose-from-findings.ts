@@ -3,7 +3,7 @@
  * would declare its behaviour as intended.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Finding } from '../../checkers/contract.ts'
+import type { CheckResult, Finding } from '../../checkers/contract.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import type { SinkDefinition } from '../service/definition/definition.ts'
@@ -14,15 +14,31 @@ import { samplesText } from './learners/samples-learner.ts'
 import { withProposedSink } from './propose-sinks.ts'
 
 /** One finding may hide another, which only a trial with the first line shows. */
-const MAX_TRIALS = 4
+const MAX_TRIALS = 8
 
 const SAW: Readonly<Record<string, (sink: string) => string>> = {
   'never-handled': sink => `some input did not reach ${sink}`,
   'handled-twice': sink => `some input reached ${sink} more than once`,
 }
 
+/** What a reason for an unknown verdict has shown of a sink that then gets a role. */
+const SAW_FOR_ROLE: Readonly<Record<string, (sink: string) => string>> = {
+  'unwritten-result': sink => `nothing was written to ${sink}`,
+  'unchanged-table': sink => `no update changed a row of ${sink}. If one should, add a \`seed\` with that row instead`,
+}
+
+/** A finding, or a reason for an unknown verdict in the same form. */
+export type Objection = Pick<Finding, 'anomaly' | 'evidence'>
+
+export const objectionsIn = (failures: readonly Finding[], results: readonly CheckResult[]): readonly Objection[] => [
+  ...failures,
+  ...results.flatMap(({ reasonCode, declaration }) =>
+    declaration ? { anomaly: reasonCode!, evidence: declaration } : [],
+  ),
+]
+
 /** @returns the same draft if the findings name no further line */
-export async function withLinesOf(findings: readonly Finding[], draft: Draft): Promise<Draft> {
+export async function withLinesOf(findings: readonly Objection[], draft: Draft): Promise<Draft> {
   // A service that loops or commits the wrong offset repeats its work by mistake, whatever its sinks tolerate.
   if (findings.some(one => one.anomaly === 'commit-off-by-one' || 'livelock' in serviceEvidence(one))) return draft
   let next = draft
@@ -35,7 +51,8 @@ export async function withLinesOf(findings: readonly Finding[], draft: Draft): P
     const entries = await valuesIn<SinkDefinition>(accept)
     for (const [sink, settings] of Object.entries(entries)) {
       // A wrong value may be a lost update, which only the cause in the report of a run can tell.
-      const saw = settings.role === undefined ? SAW[finding.anomaly] : (name: string) => `${name} held no usual results`
+      const ofRole = SAW_FOR_ROLE[finding.anomaly] ?? ((name: string) => `${name} held no usual results`)
+      const saw = settings.role === undefined ? SAW[finding.anomaly] : ofRole
       if (saw !== undefined) next = withProposedSink(next, sink, settings, name => `without faults, ${saw(name)}`)
     }
   }
@@ -43,7 +60,7 @@ export async function withLinesOf(findings: readonly Finding[], draft: Draft): P
 }
 
 /** Evaluates the source code of an object's fields. */
-const valuesIn = async <T>(fields: string) =>
+export const valuesIn = async <T>(fields: string) =>
   (await evaluateConfig(`export default { ${fields} }`, 'fields.ts')) as Readonly<Record<string, T>>
 
 async function withFeedLine(draft: Draft, topic: string | undefined, line: string): Promise<Draft> {
@@ -70,7 +87,7 @@ async function withFeedLine(draft: Draft, topic: string | undefined, line: strin
 export async function triedWithLines<T>(
   first: Draft,
   trial: (draft: Draft) => Promise<T>,
-  findingsOf: (tried: T) => readonly Finding[],
+  findingsOf: (tried: T) => readonly Objection[],
 ): Promise<readonly [Draft, T]> {
   const plain = await trial(first)
   let draft = first

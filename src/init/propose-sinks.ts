@@ -13,7 +13,7 @@ import { withoutCredentials } from '../service/definition/sinks.ts'
 import { idsIn, withoutIds } from '../service/side-effects.ts'
 import { namesDeadLetters, suggestsDeadLetters } from '../base/names/dead-letter-names.ts'
 import { deadLetterTablesIn, deadLetterTopicsIn, topicSettingsIn } from './dead-letters.ts'
-import type { Draft, Observed } from './draft.ts'
+import type { Draft, Observed, ObservedRecord } from './draft.ts'
 import { loginsIn } from './logins.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { named } from './progress.ts'
@@ -37,6 +37,15 @@ interface SinkEvidence {
 
 const topicSink = (topic: string): string => sinkName('topic', topic)
 const isTopic = (sink: string): boolean => parseSink(sink).kind === 'topic'
+
+export const sinksOf = ({ sideEffects }: ObservedRecord): readonly string[] =>
+  sideEffects.map(({ sink, seeded }) => seeded?.sink ?? sink)
+
+/** A topic that the service also reads is no result. If a retry topic counted as one, a later loss would be hidden. */
+export const resultsIn = ({ records, written, topics }: Observed): readonly string[] => [
+  ...records.flatMap(sinksOf),
+  ...written.filter(sink => ![...topics.reads].map(topicSink).includes(sink)),
+]
 
 export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const reads = [...draft.feeds.map(({ topic }) => topic), ...evidence.reads]
@@ -71,7 +80,10 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   for (const sink of take(deadLetters.filter(namesDeadLetters))) sinks[sink] = 'dead-letter'
   for (const sink of take(logins.map(endpointOf))) sinks[sink] = 'bookkeeping'
   const relayed = observed === undefined ? [] : relayedTopics(observed)
-  let next: Draft = { ...draft, sinks, relayedTopics: relayed.filter(topic => sinks[topic] === 'result') }
+  let next = withRelays(
+    { ...draft, sinks },
+    relayed.filter(topic => sinks[topic] === 'result'),
+  )
   const propose = (names: readonly string[], role: SinkRole, saw: (sink: string) => string): void => {
     for (const sink of take(names)) next = withProposedSink(next, sink, { role }, saw)
   }
@@ -97,6 +109,19 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
     sink => results.length === 0 && !isRead(sink) && !(sink in sinks) && isWritable(sink, draft),
   )
   return { ...next, rejectingSinks }
+}
+
+/** A try may have proposed `delivery` for a topic before its relay was recognized. */
+function withRelays(draft: Draft, relayed: readonly string[]): Draft {
+  const proposed = Object.entries(draft.proposedSinks ?? {}).flatMap(([sink, one]) => {
+    const settings = relayed.includes(sink) ? without(one.settings, ['delivery']) : one.settings
+    return Object.keys(settings).length === 0 ? [] : [[sink, { ...one, settings }] as const]
+  })
+  return {
+    ...draft,
+    relayedTopics: relayed,
+    ...(draft.proposedSinks && { proposedSinks: Object.fromEntries(proposed) }),
+  }
 }
 
 /** Gives the dead-letter topics in `writes` their role before a try, which would otherwise wait for results there. */

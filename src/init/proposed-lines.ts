@@ -50,11 +50,11 @@ const EXCUSES: Readonly<Record<string, Omit<ProposedLine, 'code'>>> = {
  */
 export function inputField(input: string, field: string, value: string): string {
   const code = `${field}: ${value}`
+  const excuse = excuseOf(input, field)
+  return excuse === undefined ? code : proposedText({ code, ...excuse })
+}
+
+export function excuseOf(input: string, field: string): Omit<ProposedLine, 'code'> | undefined {
   const excuse = EXCUSES[field]
-  if (excuse === undefined) return code
-  return proposedText({
-    code,
-    saw: `without faults, ${excuse.saw.replace('{input}', () => input)}`,
-    hides: excuse.hides,
-  })
+  return excuse && { saw: `without faults, ${excuse.saw.replace('{input}', () => input)}`, hides: excuse.hides }
 }

@@ -9,6 +9,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import { sinkCountsOf } from '../trial/users/sink-counts.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
+import { type Objection, objectionsIn } from './propose-from-findings.ts'
 import type { MetadataMode } from '../config/cluster.ts'
 
 export interface TriedService {
@@ -16,7 +17,7 @@ export interface TriedService {
   /** The number of records sent to the service's topics, plus the requests that the service accepted. */
   readonly records: number
   readonly sideEffects: SinkCounts | undefined
-  readonly failures: readonly Finding[]
+  readonly objections: readonly Objection[]
   /** The finding that matters most, if there is any. */
   readonly finding: Finding | undefined
   /** Why the verdict is unknown. */
@@ -37,7 +38,7 @@ export async function tryService(workload: Workload, metadata?: MetadataMode): P
     verdict: result.verdict,
     records: result.history.filter(({ f, type }) => (f === 'send' || f === 'request') && type === 'ok').length,
     sideEffects: sinkCountsOf(result.results),
-    failures: bad,
+    objections: objectionsIn(bad, result.results),
     finding,
     reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
     isReferenceStuck: result.results.some(({ isReferenceStuck }) => isReferenceStuck),

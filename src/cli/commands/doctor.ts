@@ -3,15 +3,21 @@ import type { Command } from 'commander'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { diagnoseInThread } from '../../init/doctor/diagnose-in-thread.ts'
-import { diagnosed } from '../../init/doctor/diagnose.ts'
-import { examine } from '../../init/doctor/examine.ts'
+import { diagnosedWithProposals } from '../../init/doctor/diagnose.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { maskedSentences } from '../../base/secrets/secrets.ts'
 import { isIsolated } from '../../service/definition/isolation.ts'
 import { requireConsent } from '../../service/hosting/process/network/consent.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
-import { followOutput, printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
+import {
+  followOutput,
+  printError,
+  printProposals,
+  printRemarks,
+  printStages,
+  writeLog,
+} from '../doctor/print-diagnosis.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { consentWords, withIsolationFlags } from '../isolation-flags.ts'
 import { loadWorkloads } from '../load-workloads.ts'
@@ -63,12 +69,12 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
     const interrupt = supports(workload, 'deterministic') ? undefined : onInterrupt(output, '')
     const examining =
       interrupt === undefined
-        ? diagnoseInThread({ configFile: file!, name, switches, metadata })
-        : examine(workload, { switches, metadata, warn, note, onOutput, signal: interrupt.signal })
+        ? diagnoseInThread({ configFile: file!, name, switches, metadata, proposes: true })
+        : diagnosedWithProposals(workload, { switches, metadata, warn, note, onOutput, signal: interrupt.signal })
     const examined = await examining.finally(stop)
     interrupt?.done()
     if (interrupt?.code !== undefined) return interrupt.code
-    const { diagnosis, log: text, warnings } = 'diagnosis' in examined ? examined : diagnosed(name, examined)
+    const { diagnosis, log: text, warnings } = examined
     const log = writeLog(name, text, flags.out, output)
     warnings?.forEach(warn)
     code = strongest(code, EXIT_CODES[diagnosis.verdict])
@@ -77,6 +83,7 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
       printStages(diagnosis, output)
       printRemarks(diagnosis, output)
       printError(diagnosis, log, output)
+      printProposals(diagnosis, output)
     }
   }
   const ofConfig = flags.config === undefined ? [] : ['--config', flags.config]

@@ -14,14 +14,14 @@ const LABEL_WIDTH = 10
 const MAX_NAMES = 8
 const MAX_ERRORS = 2
 const LONGEST_PROGRESS = 200
+const ANSWERS = { valid: 'works without faults', invalid: 'fails without faults', unknown: 'does not work yet' }
 
 function printFact(label: string, text: string | undefined, output: CliOutput): void {
   if (text) output.line(`  ${label.padEnd(LABEL_WIDTH)} ${text}`)
 }
 
 export function printStages({ service, verdict, reason, stages }: Diagnosis, output: CliOutput): void {
-  const answers = { valid: 'works without faults', invalid: 'fails without faults', unknown: 'does not work yet' }
-  const answer = output.style(verdict === 'valid' ? 'green' : 'yellow', `${service} ${answers[verdict]}`)
+  const answer = output.style(verdict === 'valid' ? 'green' : 'yellow', `${service} ${ANSWERS[verdict]}`)
   output.line(reason === undefined ? answer : `${answer}: ${reason}`)
   for (const state of ['passed', 'skipped', 'failed'] as const)
     printFact(state, stages.flatMap(one => (one.state === state ? one.stage : [])).join(', '), output)
@@ -54,6 +54,14 @@ export function printError(diagnosis: Diagnosis, log: string | undefined, output
     const comments = [...(into ? [`in your \`${into}\``] : []), ...(hasFlags && flag ? [`or: ${flag}`] : [])]
     if (line !== undefined) output.row(`  ${line}${comments.length === 0 ? '' : `  // ${comments.join(', ')}`}`)
   }
+}
+
+export function printProposals({ proposals }: Diagnosis, output: CliOutput): void {
+  for (const { into, line, saw, hides } of proposals?.lines ?? []) {
+    output.line(hides === undefined ? `to add: ${saw}:` : `to decide: ${saw}. This line would hide ${hides}:`)
+    output.row(`  ${line}  // in ${into}`)
+  }
+  if (proposals?.verdict !== undefined) output.line(`With these lines, it ${ANSWERS[proposals.verdict]}.`)
 }
 
 /** @returns its path, or undefined if there is nothing to write or it cannot be written */

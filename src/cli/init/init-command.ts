@@ -81,7 +81,7 @@ export async function tellCommand(
   if (problem !== undefined) return refuse(found.name, found.main, problem, request, output)
   const examine = (next: Draft) => examineConfig(next, request, output)
   const [draft, observed] = hasSideEffects
-    ? await triedWithLines(tried.draft, examine, one => (hasLooped(one) ? [] : (one.process!.failures ?? [])))
+    ? await triedWithLines(tried.draft, examine, one => (hasLooped(one) ? [] : asExamination(one).objections))
     : [tried.draft, last]
   const learned = withUnfedTopics({ ...tried, draft, observed })
   const survey = observed?.process

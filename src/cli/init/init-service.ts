@@ -19,7 +19,7 @@ import { progressOf } from '../../init/progress.ts'
 import { openProject } from '../../init/project/project.ts'
 import { repositoryOf } from '../../service/hosting/project-files.ts'
 import { ON_PURPOSE } from '../../service/service-finding.ts'
-import { maskedSentences } from '../../base/secrets/secrets.ts'
+import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
 import {
   candidateOf,
@@ -43,7 +43,8 @@ import { factLine } from '../../init/fact-lines.ts'
 import { pairsOf } from '../service-flags.ts'
 import { triedWithLines } from '../../init/propose-from-findings.ts'
 import { hasLooped, withoutTimes } from '../../init/repetitions.ts'
-import type { Draft } from '../../init/draft.ts'
+import type { Draft, Run } from '../../init/draft.ts'
+import { withLateWork } from '../../init/late-work.ts'
 import { hasEqualRecords } from '../../init/lost-inputs.ts'
 
 /** Programs that are tried until one works. */
@@ -138,7 +139,10 @@ async function initEntry(
     return initCommand([commandOfService(checkout, service)], request, output)
   }
   if (obstacle !== undefined) return refuse(service.name, service.entry.file, obstacle.text, request, output)
-  return writeAndTell(learned, { ...request, isTried }, output)
+  const run: Run = (draft, options) => tryDraft(draft, request.place, options)
+  const tries = (because: string): void => tellTry(output, `${service.name}: ${masked(because)}`)
+  const completed = learned.hasSideEffects ? await withLateWork(learned, run, tries) : learned
+  return writeAndTell(completed, { ...request, isTried }, output)
 }
 
 async function writeAndTell(first: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {
@@ -179,7 +183,7 @@ async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, out
     if (first?.verdict === 'valid') return [{ ...one, draft: uncounted! }, first]
     // A service that is expelled from its group, or that never flushes its buffer, cannot mean to.
     const isMistake = hasLooped(one.observed!) || Boolean(one.bufferedTopics?.length)
-    const [draft, tried] = await triedWithLines(counted, run, ({ failures }) => (isMistake ? [] : failures))
+    const [draft, tried] = await triedWithLines(counted, run, ({ objections }) => (isMistake ? [] : objections))
     return [{ ...one, draft }, tried]
   }
   const varied = await trial(learned)

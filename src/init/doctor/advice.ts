@@ -31,6 +31,8 @@ import { envFilesOf, type ServiceVariable, startFolder } from './variables.ts'
 import { isMissingIndex } from '../learners/error-codes.ts'
 import { loadedSamplesOf } from '../../service/definition/feeds/samples/sampled-input.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
+import { remedyFor } from '../../service/refused-connections.ts'
+import type { RefusedAddress } from '../../service/record/service-record.ts'
 import { shortList } from '../../base/text/short-list.ts'
 
 export interface Advice {
@@ -64,6 +66,20 @@ const MAX_STATEMENT = 200
  * usually missing at the failed stage.
  */
 export function adviceFor(symptoms: Symptoms): readonly Advice[] {
+  const others = adviceOfStage(symptoms)
+  const refused = refusedAddresses(symptoms.observed)
+  if (refused.length === 0) return others
+  const ofAddresses = refused
+    .map(remedyFor)
+    // A warning says how a real process reaches any other server.
+    .filter(({ field }) => symptoms.observed.process === undefined || field === 'ports')
+    .filter(({ field }) => field === 'env' || !others.some(one => one.field === field))
+    .map(({ field, text, line }) => ({ field, text: text + (line ? ':' : '.'), line: line && `${line},` }))
+  // Nothing is known of the input until the service gets its connection.
+  return [...ofAddresses, ...others.filter(({ field }) => !['samples', 'ids', 'requests'].includes(field))]
+}
+
+function adviceOfStage(symptoms: Symptoms): readonly Advice[] {
   const { stage } = symptoms
   const ofServers = [...requestVersions(symptoms), ...servers(symptoms), ...tables(symptoms)]
   const ofTopics = refusedTopics(symptoms)
@@ -90,6 +106,14 @@ export function adviceFor(symptoms: Symptoms): readonly Advice[] {
     ...(hasCrashed ? [] : switches(symptoms)),
   ]
   return likely.length > 0 ? likely : [...environment(symptoms), ...(hasCrashed ? [] : start(symptoms))]
+}
+
+/** The addresses that have refused every connection. The programs of real processes are not known. */
+export function refusedAddresses({ process, runState }: Observed): readonly RefusedAddress[] {
+  if (process === undefined) return runState.activity.connections.refused
+  // A database that the definition lacks has advice of its own.
+  const others = (process.refused ?? []).filter(({ protocol }) => protocol === undefined)
+  return others.flatMap(({ host, port }) => (port === undefined ? [] : { program: '', host, port }))
 }
 
 /** Converts a path in the project to the form that the definition uses, which is relative to the config file. */

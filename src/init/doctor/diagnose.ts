@@ -2,21 +2,21 @@
  * Builds the diagnosis of `trial doctor` from a run of a service without faults: which stages the service has passed,
  * what has stopped it, and what is likely to help.
  */
-import { relative, sep } from 'node:path'
 import { listed } from '../../base/text/words.ts'
-import type { Checkout } from '../command/found-command.ts'
 import type { Observed } from '../draft.ts'
 import { hasSideEffects, workingTopics } from '../progress.ts'
-import { openProject } from '../project/project.ts'
 import { failedStage, inputsOf, passedStages, type Stage } from '../stages.ts'
 import { PLACEHOLDER_TOPIC } from '../try-draft.ts'
 import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
-import { repositoryOf } from '../../service/hosting/project-files.ts'
-import { type Advice, adviceFor, isUnset, setupAdvice } from './advice.ts'
-import type { Examination } from './examine.ts'
+import { type Advice, adviceFor, isUnset, refusedAddresses, setupAdvice } from './advice.ts'
+import { type Examination, examine } from './examine.ts'
+import { type Proposals, proposalsFor } from './propose.ts'
+import type { SurveyOptions } from '../../campaign/subjects/process/run-survey.ts'
+import type { ServiceWorkload } from '../../../workloads/kinds.ts'
 import { emptyTables, errorsOfEveryRecord } from './remarks.ts'
-import { variablesOf } from './variables.ts'
+import { checkoutOf, variablesOf } from './variables.ts'
 import { errorLines, processInQuestion } from './whole-error.ts'
+import { refusedText } from '../../service/refused-connections.ts'
 import type { ServiceDefinition } from '../../service/definition/definition.ts'
 
 /** What `trial doctor` reports about one service. Secrets in its texts are masked. */
@@ -39,6 +39,8 @@ export interface Diagnosis {
   readonly readWhileEmpty: readonly string[]
   readonly neverWritten: readonly string[]
   readonly errorsOfEveryRecord: readonly string[]
+  /** The lines that `trial init` would write or propose, and that the definition lacks. */
+  readonly proposals?: Proposals
 }
 
 export interface Diagnosed {
@@ -53,12 +55,26 @@ export const diagnosed = (name: string, examination: Examination): Diagnosed => 
   warnings: examination.observed.process?.warnings,
 })
 
-const MAX_DATABASE_ERRORS = 3
-
-function checkoutOf(folder: string): Checkout {
-  const root = repositoryOf(folder)
-  return { root, project: openProject(root, relative(root, folder).replaceAll(sep, '/')) }
+/** Examines a service, and then again with the lines that it proposes. */
+export async function diagnosedWithProposals(workload: ServiceWorkload, options: SurveyOptions): Promise<Diagnosed> {
+  const first = await examine(workload, options)
+  // The next run closes the database of this one, which the diagnosis reads.
+  const { diagnosis, ...rest } = diagnosed(workload.name, first)
+  if (options.signal?.aborted === true) return { diagnosis, ...rest }
+  const found = await proposalsFor(workload, first, changed => examine(changed, options))
+  if (found.lines.length === 0) return { diagnosis, ...rest }
+  const lines = found.lines.map(one => ({ ...one, line: maskedCode(one.line), saw: maskedSentences(one.saw) }))
+  // Guesses are of no use if the lines are known to suffice.
+  const isSettled = found.verdict === 'valid'
+  const hasTopics = lines.some(({ hides }) => hides === undefined)
+  const advice = diagnosis.advice.filter(({ field }) => !isSettled && !(hasTopics && field === 'writes'))
+  return { diagnosis: { ...diagnosis, advice, proposals: { ...found, lines } }, ...rest }
 }
+
+/** Only string literals are masked, so the names of fields stay readable even if a `.env` has one as a value. */
+const maskedCode = (code: string): string => code.replace(/(['`]).*?\1/g, masked)
+
+const MAX_DATABASE_ERRORS = 3
 
 export function diagnose(name: string, { observed, verdict, reason }: Examination): Diagnosis {
   const { service } = observed
@@ -100,7 +116,7 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
       stage: one,
       state: at > failedAt ? 'not reached' : at === failedAt ? 'failed' : isPassed ? 'passed' : 'skipped',
     })),
-    reason: verdict === 'valid' ? undefined : maskedSentences(whyFailed(stage, observed, reason)),
+    reason: verdict === 'valid' ? undefined : maskedSentences(whyNotValid(verdict, stage, observed, reason)),
     error,
     advice: advice.map(one => forDefinition(one, service!.definition)),
     unset: variables.filter(isUnset).map(one => one.name),
@@ -118,8 +134,7 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
 function forDefinition({ field, text, line, flag }: Advice, definition: ServiceDefinition): Advice {
   const [, name = '', entry] = /^(\w+): [[{] ?(.*?) ?[\]}],$/.exec(line ?? '') ?? []
   const exists = name !== 'command' && Object.keys(Reflect.get(definition, name) ?? {}).length > 0
-  // Only string literals are masked, so the names of fields stay readable even if a `.env` has one as a value.
-  const shown = (exists ? `${entry},` : line)?.replace(/(['`]).*?\1/g, masked)
+  const shown = line && maskedCode(exists ? `${entry},` : line)
   return { field, text: maskedSentences(text), line: shown, ...(exists && { into: name }), flag: flag && masked(flag) }
 }
 
@@ -140,6 +155,15 @@ function whoEnded({ service, processes }: Observed): string {
   const { definition, hosts = {} } = service ?? {}
   const program = hosts[host]?.program
   return program === undefined || Object.keys(definition?.services ?? {}).length === 0 ? 'it' : `the program ${program}`
+}
+
+/** The check may blame the input for what a refused connection has caused, so its reason then gives way. */
+function whyNotValid(verdict: Diagnosis['verdict'], stage: Stage | undefined, observed: Observed, reason?: string) {
+  const refused = refusedAddresses(observed)
+  if (refused.length === 0) return whyFailed(stage, observed, reason)
+  const isOfCheck = verdict === 'invalid' || stage === undefined
+  const why = whyFailed(stage, observed, isOfCheck ? reason : undefined)
+  return why.includes(refusedText(refused)) ? why : `${why.replace(/\.$/, '')}; ${refusedText(refused)}`
 }
 
 /** @param reason the check's reason; the service's last output at its end is cut off, because `error` says more */

@@ -3,7 +3,7 @@ import '../../register.ts'
 import { parentPort, workerData } from 'node:worker_threads'
 import { allowSamples } from '../../campaign/subjects/core/stuck-threads.ts'
 import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
-import { diagnosed } from './diagnose.ts'
+import { diagnosed, diagnosedWithProposals } from './diagnose.ts'
 import { examine } from './examine.ts'
 import type { Switches } from '../../config/switches.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
@@ -13,11 +13,17 @@ export interface DoctorRequest {
   readonly configFile: string
   readonly name: string
   readonly switches: Switches
+  /** Also looks for the lines that the definition lacks, which takes further runs. */
+  readonly proposes?: boolean
   readonly metadata?: MetadataMode | undefined
 }
 
-const { configFile, name, ...options } = workerData as DoctorRequest
+const { configFile, name, proposes, ...options } = workerData as DoctorRequest
 allowSamples()
 
 const workload = (await loadConfiguredWorkloads(configFile)).filter(isService).find(one => one.name === name)!
-parentPort!.postMessage(diagnosed(name, await examine(workload, options)))
+parentPort!.postMessage(
+  proposes === true
+    ? await diagnosedWithProposals(workload, options)
+    : diagnosed(name, await examine(workload, options)),
+)

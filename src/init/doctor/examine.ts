@@ -8,6 +8,7 @@ import type { SurveyOptions } from '../../campaign/subjects/process/run-survey.t
 import { baselinePlan } from '../../trial/users/control-runs.ts'
 import { missesTable } from '../command/failed-statements.ts'
 import { hasSideEffects, whyBroken } from '../progress.ts'
+import { type Objection, objectionsIn } from '../propose-from-findings.ts'
 import { hasCommand } from '../../config/workload-kind.ts'
 import type { ServiceWorkload } from '../../../workloads/kinds.ts'
 
@@ -21,13 +22,16 @@ export interface Examination {
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   /** Why the verdict is not valid, in the words of the check. */
   readonly reason?: string | undefined
+  readonly objections: readonly Objection[]
 }
 
 /**
  * Real processes get their verdict in the observed run. A simulated service is `unknown` until a whole trial has run.
  */
-export const asExamination = (observed: Observed): Examination =>
-  unlessBroken({ observed, verdict: observed.process?.verdict ?? 'unknown', reason: observed.process?.reason })
+export function asExamination(observed: Observed): Examination {
+  const { verdict = 'unknown', reason, failures = [], results = [] } = observed.process ?? {}
+  return unlessBroken({ observed, verdict, reason, objections: objectionsIn(failures, results) })
+}
 
 function unlessBroken(examination: Examination): Examination {
   const reason = examination.verdict === 'valid' ? whyBroken(examination.observed) : undefined
@@ -41,11 +45,12 @@ export async function examine(workload: ServiceWorkload, options: SurveyOptions)
   const plan = baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1), options.metadata)
   const observed = await observeSimulated(workload, plan)
   if (failedStage(observed) === 'set up') return asExamination(observed)
-  const { verdict, reason, finding } = await tryService(workload, options.metadata)
+  const { verdict, reason, finding, objections } = await tryService(workload, options.metadata)
   return unlessBroken({
     observed,
     verdict: verdict === 'valid' && isHalfWorking(observed) ? 'unknown' : verdict,
     reason: reason ?? finding?.title,
+    objections,
   })
 }
 

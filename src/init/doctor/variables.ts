@@ -11,7 +11,8 @@ import { typedCommand } from '../command/typed-command.ts'
 import type { Observed } from '../draft.ts'
 import { openValue } from '../learners/variable-values.ts'
 import { unlessRefused } from '../parsers/refused.ts'
-import { isBelow } from '../project/project.ts'
+import { repositoryOf } from '../../service/hosting/project-files.ts'
+import { isBelow, openProject } from '../project/project.ts'
 import { isEnvFile, isExampleFile } from '../../base/secrets/env-file.ts'
 import { startOptions } from '../../service/definition/programs.ts'
 import { variablesOfFolder } from '../../service/hosting/env-files.ts'
@@ -88,4 +89,9 @@ function ownReads({ variables }: Observed, { project }: Checkout) {
   const uses = new VariableUses(new ProgramCode(project, files))
   const own = [...variables.keys()].filter(name => uses.names.has(name))
   return own.map(name => [name, uses.hasDefault(name) ? '' : undefined] as const)
+}
+
+export function checkoutOf(folder: string): Checkout {
+  const root = repositoryOf(folder)
+  return { root, project: openProject(root, relative(root, folder).replaceAll(sep, '/')) }
 }

@@ -17,7 +17,7 @@ import type { GivenRecords } from '../given/given-input.ts'
 import { topicsLeftOut } from '../left-out.ts'
 
 /** A trial waits this long for late side effects. */
-const PATIENT_MS = 200_000
+export const PATIENT_MS = 200_000
 
 export class ChecksLearner implements Learner {
   /** The topics whose side effects come later than a normal try waits. */

@@ -89,7 +89,8 @@ export class TopicsLearner implements Learner {
             topic => !added.includes(topic) && (!this.surmised.has(topic) || topics.lookedUp.has(topic)),
           )
     const deadLetterTopics = added.length > 0 ? this.deadLetters(draft, reads, topics.lookedUp) : []
-    const missing = [...topics.lookedUp].filter(topic => !topics.reads.has(topic) && topic.endsWith('.reply'))
+    const replies = [...topics.lookedUp].filter(topic => topic.endsWith('.reply'))
+    const missing = [...replies, ...topics.missing].filter(topic => !topics.reads.has(topic))
     const unread = [...awaited, ...this.siblings(awaited), ...matching, ...deadLetterTopics, ...missing].filter(
       topic => !this.fed.has(topic),
     )

@@ -68,6 +68,8 @@ function textsOf(code: ProgramCode, expression: Expression, depth = 0): readonly
   const text = variableReadBy(code, expression)?.fallback ?? code.constantOf(expression)
   if (text !== undefined) return [resolved(text, [])]
   const hasChoices = is === 'list' || is === 'object' || (is === 'operation' && !isOperation(expression, '+'))
-  const inner = hasChoices ? [...items, ...named.values()] : code.valuesOf(expression)
+  // The second item of a conditional expression is its test.
+  const choices = isOperation(expression, 'if') ? items.toSpliced(1, 1) : items
+  const inner = hasChoices ? [...choices, ...named.values()] : code.valuesOf(expression)
   return depth > MAX_DEPTH ? [] : inner.flatMap(one => textsOf(code, one, depth + 1))
 }

@@ -83,7 +83,8 @@ function recordInput(runState: ServiceState): InputRecord {
 function recordActivity(activity: ServiceActivity): ActivityRecord {
   const { refusal, unsupported, denied, failedPrograms, loggedErrors, lastOutput } = activity
   const { all: crashes, concludedAt } = activity.crashes
-  return { refusal, unsupported, denied, crashes, concludedAt, failedPrograms, loggedErrors, lastOutput }
+  const { refused } = activity.connections
+  return { refusal, unsupported, denied, crashes, concludedAt, failedPrograms, loggedErrors, refused, lastOutput }
 }
 
 function recordTraffic(traffic: ServiceTraffic, installed: Project['installed']): TrafficRecord {

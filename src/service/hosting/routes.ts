@@ -2,6 +2,7 @@
 import { DATABASES } from '../../config/databases.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { HostNames } from '../definition/programs.ts'
+import { plainName, portOf } from './registry/addresses.ts'
 import type { Address } from './runtime.ts'
 import { storeAt, type StoreName, STORES } from '../definition/stores.ts'
 
@@ -34,6 +35,18 @@ interface Places {
   readonly programs: HostNames
   readonly brokers: readonly string[]
   readonly stores?: readonly StoreName[]
+  /** Whether this port of `localhost` stands for an external host. */
+  readonly isLocalApi?: (port: number) => boolean
+}
+
+/**
+ * Returns the ports of `localhost` that variables name in HTTP URLs. Such an API only runs on the same machine in
+ * development. `PORT` is the program's own, even before it listens.
+ */
+export function localApiPorts(environment: Readonly<Record<string, string>>): ReadonlySet<number> {
+  const urls = Object.values(environment).flatMap(value => value.match(/\bhttps?:\/\/[^\s/,;"']+/g) ?? [])
+  const local = urls.flatMap(text => URL.parse(text) ?? []).filter(url => plainName(url.hostname) === 'localhost')
+  return new Set(local.map(portOf).filter(port => port !== Number(environment['PORT'])))
 }
 
 /**
@@ -43,7 +56,7 @@ interface Places {
 export function routeOf(
   name: string,
   port: number,
-  { node, programs, brokers, stores = [] }: Places,
+  { node, programs, brokers, stores = [], isLocalApi }: Places,
 ): Address | undefined {
   const [broker] = brokers
   const protocol = programs.protocolAt(node, port)
@@ -61,5 +74,5 @@ export function routeOf(
   if (program !== undefined) return { host: program, port }
   if (isKafkaPort(port) && broker !== undefined) return { host: broker, port: BROKER_PORT }
   if (isPostgresPort(port)) return POSTGRES
-  return LOCAL.has(name) ? { host: node, port } : undefined
+  return LOCAL.has(name) && isLocalApi?.(port) !== true ? { host: node, port } : undefined
 }

@@ -194,6 +194,10 @@ export interface Surroundings {
   followSqlite?(database: OpenedDatabase): ConnectionObserver | undefined
   /** Is called when the service opens a connection. Returns a function that receives the first bytes sent. */
   connects?(name: string, port: number): (greeting: Uint8Array) => void
+  /** Is called when a connection that the service has opened is accepted or refused. */
+  connected?(name: string, port: number, isRefused: boolean): void
+  /** Is called when a server of any protocol begins to listen. */
+  binds?(port: number): void
   /** Is called when the service reads an environment variable. */
   readsVariable?(name: string, isSet: boolean): void
   /** Collects the code coverage of the user's code. */

@@ -8,6 +8,8 @@ import { isLoggedError, messageOf } from '../../base/text/log-message.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { Crashes } from './crashes.ts'
+import { ServiceConnections } from './service-connections.ts'
+import { refusedText } from '../refused-connections.ts'
 import { shortened } from '../../base/text/shortened.ts'
 import type { LoggedError } from '../record/service-record.ts'
 
@@ -61,6 +63,7 @@ export class ServiceActivity {
   /** The state of the server for which MySQL has denied statements, such as `PERFORMANCE_SCHEMA`. */
   readonly denied = new Set<string>()
   readonly crashes = new Crashes()
+  readonly connections = new ServiceConnections()
   /** Holds the first `MAX_LOGGED_ERRORS` errors. */
   readonly loggedErrors: LoggedError[] = []
   /** The processes by host. */
@@ -172,7 +175,11 @@ export class ServiceActivity {
     const byProgram = new Map<string, Process>()
     for (const process of this.processes.values())
       if (process.ends >= (byProgram.get(process.program)?.ends ?? 0)) byProgram.set(process.program, process)
-    return [...byProgram.values()].map(wordsOf).join('; ')
+    const sentences = [...byProgram].flatMap(([program, process]) => {
+      const refused = this.connections.refused.filter(one => one.program === program)
+      return [wordsOf(process), ...(refused.length > 0 ? [refusedText(refused)] : [])]
+    })
+    return sentences.join('; ')
   }
 }
 

@@ -137,8 +137,18 @@ export interface ActivityRecord {
   /** The programs that did not run at that time, because each of their processes had failed. */
   readonly failedPrograms: readonly string[]
   readonly loggedErrors: readonly LoggedError[]
+  /** Only of simulated services: the addresses that have refused every connection of a program. */
+  readonly refused: readonly RefusedAddress[]
   /** What the services did last, in one sentence for each program. */
   readonly lastOutput: string
+}
+
+export interface RefusedAddress {
+  readonly program: string
+  readonly host: string
+  readonly port: number
+  /** The program that has listened at this port of its own machines. */
+  readonly listener?: string | undefined
 }
 
 export interface Crash {

@@ -2,7 +2,7 @@
  * Declares what `trial init` and `trial doctor` learn about this machine, and about a service that runs as real
  * processes. They learn the latter from a survey, which is a run without faults (see `run-survey.ts`).
  */
-import type { Finding } from '../../../checkers/contract.ts'
+import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import type { Millis } from '../../base/time.ts'
 import type { RequestedTopics } from '../../service/hosting/traffic/requested-topics.ts'
 import type { RefusedConnection } from '../../plan/sweep/sweep.ts'
@@ -25,6 +25,7 @@ export interface CommandSurvey {
   readonly anomaly: string | undefined
   /** The findings that make the verdict invalid. */
   readonly failures?: readonly Finding[] | undefined
+  readonly results?: readonly CheckResult[] | undefined
   /** The input topics of which no record had a side effect. */
   readonly idle: readonly string[]
   /** Topics that the service reads and does not write. They are known even if the definition has no feeds. */

@@ -59,6 +59,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     reason: reason ?? failure?.title ?? rejection,
     anomaly: failure?.anomaly,
     failures: run && failuresOf(run),
+    results: run?.result.results,
     idle,
     reads: run === undefined ? [] : guessedFeeds(run.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name, groups)),

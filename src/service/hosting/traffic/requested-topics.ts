@@ -3,6 +3,7 @@
  * it cannot find in the source code.
  */
 import { decodeSubscription } from '../../../kafka/protocol/consumer-protocol.ts'
+import { ErrorCode } from '../../../kafka/protocol/errors.ts'
 import { unlessMalformed } from '../../../kafka/wire/tap/decode.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
 
@@ -13,6 +14,8 @@ export interface RequestedTopics {
   readonly writes: Set<string>
   /** The topics in Metadata requests. If they do not exist and are not auto-created, a client gets no further. */
   readonly lookedUp: Set<string>
+  /** The topics that did not exist when the service last looked them up, and that it has not created since. */
+  readonly missing: Set<string>
   readonly groups: Set<string>
 }
 
@@ -20,12 +23,13 @@ export const noRequestedTopics = (): RequestedTopics => ({
   reads: new Set(),
   writes: new Set(),
   lookedUp: new Set(),
+  missing: new Set(),
   groups: new Set(),
 })
 
 /** @param topicOf returns the name for a topic id, which newer requests carry instead of the name */
 export function noteTopics(
-  { reads, writes, lookedUp, groups }: RequestedTopics,
+  { reads, writes, lookedUp, missing, groups }: RequestedTopics,
   topicOf: (id: string) => string | undefined,
 ): Subscriber {
   const add = (into: Set<string>, name: string | null | undefined, id?: string): void => {
@@ -33,7 +37,15 @@ export function noteTopics(
     if (known) into.add(known)
   }
   return {
-    metadata: ({ request }) => request.topics?.forEach(({ name }) => add(lookedUp, name)),
+    metadata({ request, onResponse }) {
+      request.topics?.forEach(({ name }) => add(lookedUp, name))
+      onResponse(({ topics }) => {
+        for (const { name, errorCode } of topics)
+          if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) add(missing, name)
+          else missing.delete(name ?? '')
+      })
+    },
+    createTopics: ({ request }) => request.topics.forEach(({ name }) => missing.delete(name)),
     fetch: ({ request }) => request.topics.forEach(({ topic, topicId }) => add(reads, topic, topicId)),
     produce: ({ request }) => request.topicData.forEach(({ name, topicId }) => add(writes, name, topicId)),
     joinGroup({ request: { groupId, protocols } }) {

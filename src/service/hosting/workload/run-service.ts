@@ -14,7 +14,7 @@ import { Termination } from './termination.ts'
 import type { HostNames, StartOptions } from '../../definition/programs.ts'
 import { runProbe } from '../probe.ts'
 import { observeRequests } from '../requests/observe-requests.ts'
-import { routeOf } from '../routes.ts'
+import { localApiPorts, POSTGRES, routeOf } from '../routes.ts'
 import { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SentWrites } from '../../databases/postgres/sent-writes.ts'
 import { POSTGRES_PORT } from '../../databases/postgres/server.ts'
@@ -113,6 +113,32 @@ function noteUnsupported({ runState }: HostContext, sentence: string): void {
   runState.given.watch?.log.push(`Error: ${sentence}`)
 }
 
+function routing(
+  { env, spec, runState }: HostContext,
+  { name: program, hosts, stores, environment }: ServiceProgram,
+): Pick<Surroundings, 'route' | 'binds' | 'connected'> {
+  const { connections } = runState.activity
+  const brokers = spec.config.bootstrapServers ?? []
+  const ofVariables = localApiPorts(environment)
+  // A stub must not take the place of a program under test.
+  const isLocalApi = (port: number): boolean => ofVariables.has(port) && !connections.listeners.has(port)
+  const places = { node: env.node, programs: hosts, brokers, stores, isLocalApi }
+  // Only a fault makes the brokers and databases of the trial refuse a connection.
+  const servers = [...brokers, POSTGRES.host, ...stores]
+  const ofServers = new Set<string>()
+  return {
+    route(name, port) {
+      const target = runState.feeds!.serves(name, port) ? undefined : routeOf(name, port, places)
+      if (target !== undefined && servers.includes(target.host)) ofServers.add(`${name}:${port}`)
+      return target
+    },
+    binds: port => connections.listens(program, port),
+    connected(host, port, isRefused) {
+      if (!ofServers.has(`${host}:${port}`)) connections.connected(program, { host, port }, isRefused)
+    },
+  }
+}
+
 export function* runService(runtime: ServiceRuntime, context: HostContext, program: ServiceProgram): Task<void> {
   const { env, edge, spec, stop, runState } = context
   const traffic = ServiceTraffic.of(context, () => env.now(), program.expected)
@@ -143,10 +169,7 @@ export function* runService(runtime: ServiceRuntime, context: HostContext, progr
       trial: runState,
       touched: drained => edge.touched(drained),
       hold: work => edge.hold(work),
-      route: (name, port) =>
-        surroundings.serves(name, port)
-          ? undefined
-          : routeOf(name, port, { node: env.node, programs: program.hosts, brokers, stores: program.stores }),
+      ...routing(context, program),
       hasOldVersions: context.metadata === 'zookeeper',
       followBroker: (host, port) =>
         port === BROKER_PORT && brokers.includes(host)

@@ -95,8 +95,8 @@ export function whyNothingChecked(checkedRun: CheckedRun, state: StateResult | u
   const withoutEffect = [...new Set(lacking.map(({ source }) => source))].filter(source => !(source in baseline.usedBy))
   if (withoutEffect.length === 0) return undefined
   return (
-    `in the baseline run, no record of ${withoutEffect.join(' or ')} had a side effect: set \`feeds[].value\`, or ` +
-    `\`checked: false\` if they need none. ${lastOutputText}`
+    `in the baseline run, no record of ${withoutEffect.join(' or ')} had a side effect. Unless a warning names a ` +
+    `refused connection, set \`feeds[].value\`, or \`checked: false\` if they need none. ${lastOutputText}`
   )
 }
 
@@ -105,7 +105,8 @@ export function whyBaselineIsBroken(checkedRun: CheckedRun): UnknownVerdict | un
   const { problem } = checkedRun.baseline
   // A recording up to version 0.8.0 may have the problem `empty-topics`, which is an unwritten result.
   if (problem === undefined || String(problem.code) === 'empty-topics') return whyResultIsUnwritten(checkedRun)
-  return { ...coded(problem.code, problem.text), isHopeless: true }
+  const { code, text, declaration } = problem
+  return { ...coded(code, text), isHopeless: true, ...(declaration && { declaration }) }
 }
 
 /** Returns why the trial is unknown if it has input that the baseline lacks, and that is not accepted or refused as defined. */

@@ -50,5 +50,8 @@ export function whyResultIsUnwritten(checkedRun: CheckedRun): UnknownVerdict | u
   const reason =
     `the definition lists ${sink} as a result, but nothing is written there, even without faults. ${instead}${error}` +
     `Check its name, or add input that reaches it. ${advice}${output}`
-  return { ...coded('unwritten-result', reason), isHopeless: true }
+  // A role would only hide a misspelled name, writes that fail, or a refused connection.
+  const mayBeMeant = instead + error === '' && run.refusedAddresses === undefined
+  const declaration = mayBeMeant && { accept: sinks.line(sink, { role: 'bookkeeping' }) }
+  return { ...coded('unwritten-result', reason), isHopeless: true, ...(declaration && { declaration }) }
 }

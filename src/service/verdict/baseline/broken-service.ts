@@ -2,6 +2,7 @@
  * Finds signs in the baseline (the run without faults) that the service does not work with the given input, such as a
  * write that always fails. Trials of such a service would prove nothing.
  */
+import type { Declaration } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { parseSink, sinkName } from '../../../base/names/sink-name.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
@@ -10,6 +11,7 @@ import { storesOf } from '../../definition/stores.ts'
 import { locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
 import { shortened } from '../../../base/text/shortened.ts'
+import { refusedWithRemedy } from '../../refused-connections.ts'
 import { isStored } from '../../side-effects.ts'
 import { deadLettered, doubtfulResult, missingDeadLetter, refusedRequest } from './refused-input.ts'
 import type { SinkError, SinkWrite } from '../../record/writes.ts'
@@ -26,6 +28,7 @@ export interface BaselineProblem {
     | 'unchanged-table'
   readonly sink: string
   readonly text: string
+  readonly declaration?: Declaration
 }
 
 const MAX_MESSAGE = 300
@@ -37,7 +40,7 @@ export function findProblem(definition: ResolvedService, baseline: RunObservatio
   const steps = locateSteps(baseline, sinks)
   return (
     failingWrite(baseline, sinks) ??
-    deadLettered(steps) ??
+    deadLettered(steps, baseline) ??
     refusedRequest(definition, steps) ??
     doubtfulResult(definition, baseline, sinks) ??
     (baseline.isStuck ? undefined : missingDeadLetter(steps)) ??
@@ -102,9 +105,13 @@ function rejected(definition: ResolvedService, run: RunObservation, sinks: Sinks
   const logged = byStep(intervals, loggedErrors)
   const errors = steps.filter(({ checks }) => checks === 'all').map(({ id }) => logged.get(id)?.[0])
   if (errors.length === 0 || errors.includes(undefined)) return undefined
+  const seen = 'the service logs an error for every record and never writes to its database'
+  const ofConnection = refusedWithRemedy(run.refusedAddresses)
   const text =
-    'the service logs an error for every record and never writes to its database, so it seems to reject them: ' +
-    `${errors.at(-1)!.text.replace(/\.$/, '')}. Give it input that it accepts, and a \`seed\` for the rows it reads`
+    ofConnection === undefined
+      ? `${seen}, so it seems to reject them: ${errors.at(-1)!.text.replace(/\.$/, '')}. ` +
+        'Give it input that it accepts, and a `seed` for the rows it reads'
+      : `${seen}; ${ofConnection}`
   return { code: 'rejected', sink: sinks.endpointOf(reply.sink), text }
 }
 
@@ -140,11 +147,12 @@ function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | un
     const ids = new Set(misses.flatMap(miss => [...miss.ids]))
     const group = groups.find(all => all.every(({ id }) => ids.has(id) || (during.get(id)?.length ?? 0) > 0))
     if (group === undefined) continue
+    const accept = sinks.line(sink, { role: 'bookkeeping' })
     const text =
       `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. ` +
       'Add a `seed` with rows that its update changes. If that is intended, add to `sinks`: ' +
-      sinks.line(sink, { role: 'bookkeeping' })
-    return { code: 'unchanged-table', sink, text }
+      accept
+    return { code: 'unchanged-table', sink, text, declaration: { accept } }
   }
   return undefined
 }

@@ -12,6 +12,7 @@ import { shownBody } from '../../hosting/shown-body.ts'
 import { isTopic, type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import type { TrialReferences } from '../trial-references.ts'
+import { refusedWithRemedy } from '../../refused-connections.ts'
 import type { BaselineProblem } from './broken-service.ts'
 import { commitOrder } from './commit-order.ts'
 import { contentOf } from './shared-steps.ts'
@@ -28,7 +29,10 @@ const bySource = <Step extends ObservedStep>(steps: readonly Step[]) =>
 const mayBeRefused = ({ mayBeFiltered, isVaried }: LocatedStep): boolean => (mayBeFiltered ?? isVaried) === true
 
 /** @param steps those of a run without faults */
-export function deadLettered(steps: readonly LocatedStep[]): BaselineProblem | undefined {
+export function deadLettered(steps: readonly LocatedStep[], run: RunObservation): BaselineProblem | undefined {
+  const ofConnection = refusedWithRemedy(run.refusedAddresses)
+  // The refused connections of real processes are only known after their verdict.
+  const unlessRefused = run.realTime === undefined ? 'Set' : 'Unless a warning names a refused connection, set'
   for (const [source, own] of bySource(steps)) {
     const dead = own.filter(({ deadLetters }) => deadLetters.length > 0)
     // Whatever the definition names, the work on a feed is tested only if some record gets through.
@@ -36,11 +40,15 @@ export function deadLettered(steps: readonly LocatedStep[]): BaselineProblem | u
     const first = isAll ? dead[0] : dead.find(step => !mayBeRefused(step))
     if (first === undefined) continue
     const sink = withoutCredentials(first.deadLetters[0]!)
-    const text = isAll
+    const counted = `${dead.length} of ${own.length} inputs of ${source} reach ${sink}`
+    const ofInput = isAll
       ? `the records of ${source} reach ${sink}, so the service seems to reject them. ` +
-        'Set `feeds[].value` to a payload that it accepts'
-      : `${dead.length} of ${own.length} inputs of ${source} reach ${sink}. ${deadLetterAdvice(first, own)}`
-    return { code: 'dead-lettered', sink, text }
+        `${unlessRefused} \`feeds[].value\` to a payload that it accepts`
+      : `${counted}. ${deadLetterAdvice(first, own)}`
+    const text = ofConnection === undefined ? ofInput : `${counted}, and ${ofConnection}`
+    const isOfSamples = !isAll && ofConnection === undefined && first.sample !== undefined && first.record !== undefined
+    const declaration = isOfSamples && { acceptInFeed: deadLetteredLine(first, own), topic: source }
+    return { code: 'dead-lettered', sink, text, ...(declaration && { declaration }) }
   }
   return undefined
 }
@@ -59,15 +67,19 @@ export function missingDeadLetter(steps: readonly LocatedStep[]): BaselineProble
   return { code: 'missing-dead-letter', sink: sinkName('topic', source), text }
 }
 
-/** Names a step that is a dead letter without faults, and the line that declares that. */
-export function deadLetterAdvice({ id, record, sample }: LocatedStep, ofSource: readonly LocatedStep[]): string {
+function deadLetteredLine({ sample }: LocatedStep, ofSource: readonly LocatedStep[]): string {
   const named = ofSource.filter(({ deadLetters, needsDeadLetter }) => deadLetters.length > 0 || needsDeadLetter)
   const samples = [...new Set(named.flatMap(step => step.sample ?? []))].sort((a, b) => a - b)
-  const filter = sample === undefined ? '({ value }) => …' : `[${samples.join(', ')}]`
+  return `deadLettered: ${sample === undefined ? '({ value }) => …' : `[${samples.join(', ')}]`}`
+}
+
+/** Names a step that is a dead letter without faults, and the line that declares that. */
+export function deadLetterAdvice(step: LocatedStep, ofSource: readonly LocatedStep[]): string {
+  const { id, record } = step
   const value = record?.value ? `: ${shortened(record.value.replace(`${id} in `, ''), MAX_SHOWN_LENGTH)}` : ''
   return record === undefined
     ? `One is request ${id}. If that is intended, give such requests an entry of their own with \`checked: false\``
-    : `One is record ${id}${value}. If that is intended, select such records in their feed with \`deadLettered: ${filter}\``
+    : `One is record ${id}${value}. If that is intended, select such records in their feed with \`${deadLetteredLine(step, ofSource)}\``
 }
 
 const isUnnamedRefusal = ({ refusals = {} }: ResolvedService, step: ObservedStep): boolean =>

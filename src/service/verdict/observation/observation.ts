@@ -13,7 +13,7 @@ import type { ApiCall } from '../../../../checkers/consistency/calls.ts'
 import type { StepOrigin } from '../../definition/feeds/seeds.ts'
 import type { BackwardCommit } from '../../record/offsets.ts'
 import type { SinkError, SinkWrite } from '../../record/writes.ts'
-import type { FinalState, LoggedError, RealTimeEnd, StepInterval } from '../../record/service-record.ts'
+import type { FinalState, LoggedError, RealTimeEnd, RefusedAddress, StepInterval } from '../../record/service-record.ts'
 import type { LaterTimer, ReadTopic } from '../../record/traffic-record.ts'
 import type { RowChanges } from '../../record/row-history.ts'
 
@@ -126,6 +126,7 @@ export interface RunObservation extends FinalState {
   readonly clocks?: readonly ClockRange[] | undefined
   readonly lastOutput: string
   readonly loggedErrors: readonly LoggedError[]
+  readonly refusedAddresses?: readonly RefusedAddress[]
   readonly notes: readonly Note[]
   /** When each step was processed. Empty unless the run was serial. */
   readonly intervals: readonly StepInterval[]

@@ -56,6 +56,7 @@ export function observeRun(definition: ResolvedService, run: ServiceRecord): Run
     endedAt: activity.concludedAt ?? 0,
     clocks: run.clocks,
     lastOutput: activity.lastOutput,
+    ...(activity.refused.length > 0 && { refusedAddresses: activity.refused }),
     loggedErrors: activity.loggedErrors,
     notes: intervals.length > 0 ? baselineNotes(run) : [],
     intervals,

@@ -57,6 +57,7 @@ class ListenHandle {
     const { port } = this
     used.add(port)
     const unlisten = incarnation.env.network.listen(port, connection => accept(connection, port))
+    incarnation.surroundings.binds?.(port)
     const closed = this.isHttp ? incarnation.surroundings.listens?.(port) : undefined
     this.stop = () => {
       closed?.()

@@ -116,6 +116,7 @@ export class TcpHandle implements PipeEnd {
   }
 
   opened(): void {
+    this.tell(false)
     this.complete(0)
   }
 
@@ -132,6 +133,7 @@ export class TcpHandle implements PipeEnd {
 
   ended(reason: CloseReason): void {
     if (this.isClosed) return
+    if (reason === 'refused') this.tell(true)
     if (this.connecting !== undefined) return this.complete(statusOf(CODES[reason][0]))
     if (reason === 'closed-by-peer' && this.link.isReset) return this.ended('reset')
     if (reason === 'closed-by-peer') {
@@ -230,6 +232,12 @@ export class TcpHandle implements PipeEnd {
   setKeepAlive(isOn: boolean, seconds: number): number {
     if (isOn && seconds > 0) this.pipe?.keepAlive?.(msToUs(seconds * 1_000))
     return 0
+  }
+
+  private tell(isRefused: boolean): void {
+    const { peer } = this
+    if (this.connecting !== undefined)
+      this.incarnation.surroundings.connected?.(nameOf(peer!.host), peer!.port, isRefused)
   }
 
   private complete(status: number): void {
