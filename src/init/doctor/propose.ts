@@ -27,7 +27,7 @@ import { checkoutOf } from './variables.ts'
 /** A client that cannot send to one topic never gets to the next. */
 const MAX_TOPIC_RUNS = 6
 
-export interface ProposedEntry {
+interface ProposedEntry {
   /** The field of the definition that gets the line, such as `sinks`. */
   readonly into: string
   readonly line: string
