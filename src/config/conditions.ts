@@ -137,6 +137,8 @@ export interface InputFacts {
   readonly mayHaveTombstones: (send: SendOperation) => boolean
   /** Stores the values that the arbitraries of its feed generate. */
   withValues(send: SendOperation, seed: number): SendOperation
+  /** Runs code that calls `withValues` many times, which is faster so. The code may run again from its start. */
+  together<T>(run: () => T): T
   /** The steps of a new entity. There may be none. */
   entity(number: number, firstId: number, seed: number): readonly InputOperation[]
   /** Undefined: its value has no place for more text. */

@@ -90,12 +90,17 @@ export class AddedRecords {
 
   private search(next: () => SendOperation, fits: (send: SendOperation) => boolean): SendOperation | undefined {
     const { nextId, skipped } = this
-    for (; this.skipped < Math.min(skipped + MAX_ATTEMPTS, MAX_SKIPPED_IDS); this.skipped++) {
-      const send = next()
-      if (fits(send)) return send
-    }
-    this.nextId = nextId
-    return undefined
+    const end = Math.min(skipped + MAX_ATTEMPTS, MAX_SKIPPED_IDS)
+    if (skipped >= end) return undefined
+    return this.input.together(() => {
+      this.nextId = nextId
+      for (this.skipped = skipped; this.skipped < end; this.skipped++) {
+        const send = next()
+        if (fits(send)) return send
+      }
+      this.nextId = nextId
+      return undefined
+    })
   }
 }
 

@@ -22,6 +22,15 @@ function endsInTime(run: () => void): boolean {
 }
 
 /**
+ * Runs code that generates values one at a time, with one timeout and so one thread for all. If that is not enough, the
+ * code runs again with a limit for each value, which also names a generator that does not end.
+ */
+export function inOneLimit<T>(run: () => T): T {
+  let result!: T
+  return !isLimited && !isInspected() && endsInTime(() => void (result = run())) ? result : run()
+}
+
+/**
  * Maps the items, with a time limit for each. A timeout costs a thread, so one covers as many items as it can.
  * @param subjectOf such as `a record of topic 'orders' for service 'billing'`
  */

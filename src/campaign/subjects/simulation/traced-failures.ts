@@ -6,7 +6,7 @@ import { without } from '../../../base/without.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 
 /** So many failures that look alike are traced, counted from the last one that has shown a new cause. */
-export const TRACED_ALIKE = 3
+const TRACED_ALIKE = 3
 
 interface Traced {
   readonly causes: Set<string | undefined>

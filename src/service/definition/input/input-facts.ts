@@ -8,6 +8,7 @@ import { BROKEN_KINDS } from '../../../config/feeding.ts'
 import { feedIndexOf, isEntityStep, type SendOperation, toFeed } from '../../../config/input.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import { storeData } from '../../../../workloads/user/input/stored-data.ts'
+import { inOneLimit } from '../../../../workloads/user/input/time-limit.ts'
 import type { RecordData } from '../feeds/definition.ts'
 import { encodePart, partOf, textOfKey } from '../feeds/fed-records.ts'
 import { withFreeTexts } from '../feeds/free-texts.ts'
@@ -73,6 +74,7 @@ export function inputFacts(service: InputDefinition): InputFacts {
       feeds[feedIndexOf(send)]!.configs?.['cleanup.policy']?.includes('compact') === true ||
       isChangeEvent(valueOf(send)),
     withValues: (send, seed) => generate([send], seed)[0] as SendOperation,
+    together: inOneLimit,
     entity,
     withText(send, text) {
       const feed = feeds[feedIndexOf(send)]!
