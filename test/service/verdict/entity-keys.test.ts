@@ -81,6 +81,27 @@ describe.each([
   )
 })
 
+describe('an event with the key of an entity, whose random id has digits like those of a step', () => {
+  const handle: Model['handle'] = ({ n, fault }, world) => {
+    const [booking, status] = [keyOf(n), n % 2 === 0 ? 'held' : 'paid']
+    const event = fault === 'digits' ? 'd1241926' : `e${world.random()}`
+    world.put('bookings', { key: booking, status })
+    world.send('events', fault === 'no key' ? { event: 'd1241926', status } : { event, booking, status })
+  }
+
+  it.each([
+    [200, 'digits', 'nothing'],
+    [500, 'digits', 'nothing'],
+    [undefined, 'digits', 'nothing'],
+    [200, 'no key', 'never-handled'],
+    [500, 'no key', 'exceeds partialRequests'],
+    [undefined, 'no key', 'never-handled'],
+  ])('is found for a request with the status %s: "%s" gives %s', async (status, fault, expected) => {
+    const model = rooms(keyOf, { handle, step: n => n === 4 && requestOf(n, status, keyOf(n)) })
+    expect(await worstReportOf([model, withFault(4, fault, 5)])).toBe(expected)
+  })
+})
+
 describe('events with only the id of a request, in a sink whose rows cannot be compared', () => {
   const inBatches: Model['handle'] = ({ n, id, fault }, world) => {
     world.put('steps', { key: id })

@@ -31,7 +31,7 @@ export function withEntityKeys(run: RunObservation): RunObservation {
   const followed = (effects: readonly SideEffect[]) =>
     withOwners(withoutReferences(effects, referrers, writes), ownerOf)
   const all = [...run.effects, ...(run.forwarded ?? [])]
-  const owners = new Set(all.map(({ text }) => (idsIn(text).size === 0 ? ownerOf?.(text) : undefined)))
+  const owners = new Set(all.map(({ text }) => ownerOf?.(text)))
   const foundByKey = new Set(run.steps.flatMap(({ follows }) => (follows && owners.has(follows) ? follows : [])))
   return {
     ...run,
@@ -82,7 +82,10 @@ function withoutReferences(effects: readonly SideEffect[], referrers: Referrers,
   return effects.map(effect => (texts.has(effect) ? { ...effect, text: texts.get(effect)! } : effect))
 }
 
-/** Returns a function that finds the first request of the one entity whose key is a word of a text. */
+/**
+ * Returns a function that finds the first request of the one entity whose key is a word of a text, unless the text has
+ * the id of a step. Other digits that look like an id do not count: about one random UUID in 130 has some.
+ */
 function keyOwners(steps: readonly ObservedStep[]): ((text: string) => number | undefined) | undefined {
   const firsts = steps.filter(({ request, follows }) => request?.key !== undefined && follows === undefined)
   // Any amount may equal a key that is a number, and any status one that is a plain word.
@@ -93,7 +96,9 @@ function keyOwners(steps: readonly ObservedStep[]): ((text: string) => number | 
   const owners = new Map(distinct.map(([key, [step]]) => [key, step!.id]))
   const escaped = [...owners.keys()].map(key => key.replace(/[^\w-]/g, '\\$&'))
   const pattern = new RegExp(`(?<![a-z\\d])(?:${escaped.join('|')})(?![a-z\\d])`, 'gi')
+  const sent = new Set(steps.map(({ id }) => id))
   return text => {
+    if ([...idsIn(text)].some(id => sent.has(id))) return undefined
     const [owner, other] = new Set(text.match(pattern)?.flatMap(key => owners.get(key) ?? []))
     return other === undefined ? owner : undefined
   }
@@ -104,7 +109,7 @@ function withOwners(effects: readonly SideEffect[], ownerOf: ReturnType<typeof k
   if (ownerOf === undefined) return effects
   const reached = new Set(effects.flatMap(({ sink, text }) => [...idsIn(text)].map(id => `${id} ${sink}`)))
   return effects.map(effect => {
-    const id = idsIn(effect.text).size === 0 ? ownerOf(effect.text) : undefined
+    const id = ownerOf(effect.text)
     if (id === undefined || reached.has(`${id} ${effect.sink}`)) return effect
     reached.add(`${id} ${effect.sink}`)
     return { ...effect, text: `${id} in ${effect.text}` }
