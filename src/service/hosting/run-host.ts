@@ -28,6 +28,7 @@ import { clientsOf, hasOnlyOperations } from './operations/definition.ts'
 import { ModuleClient } from './operations/module-client.ts'
 import { feedIndexOf } from '../../config/input.ts'
 import type { Parts } from './workload/define-service.ts'
+import type { ReadTopic } from '../record/traffic-record.ts'
 import type { KnownTimers } from './traffic/timer-wait.ts'
 import type { HostContext } from './service-state.ts'
 
@@ -50,6 +51,7 @@ function checkSends({ name, feeds }: ResolvedService, { operations }: HostContex
 interface ShownByBaseline {
   readonly loadedFeeds?: readonly string[]
   readonly timers?: KnownTimers | undefined
+  readonly leftTopics?: readonly ReadTopic[] | undefined
 }
 
 export function* runHost(
@@ -57,7 +59,7 @@ export function* runHost(
   runtime: ServiceRuntime,
   parts: Parts,
   context: HostContext,
-  { loadedFeeds: loaded = [], timers }: ShownByBaseline = {},
+  { loadedFeeds: loaded = [], timers, leftTopics }: ShownByBaseline = {},
 ) {
   const operations = [...context.allOperations, ...stepsOf(context.runState.given.recoveryInput?.series)]
   const surroundings = TrialFeeds.of(definition, parts.schemas, operations, context.runState)
@@ -72,7 +74,7 @@ export function* runHost(
   } else if (database !== undefined) database.run(context, surroundings.seeds)
   else {
     yield* awaitLoadedFeeds(context, loaded, surroundings)
-    yield* runProgram(definition, runtime, parts, context, timers)
+    yield* runProgram(definition, runtime, parts, context, { timers, leftTopics })
   }
 }
 
@@ -81,7 +83,7 @@ function runProgram(
   runtime: ServiceRuntime,
   { programs, folder, sqlite }: Parts,
   context: HostContext,
-  knownTimers: KnownTimers | undefined,
+  { timers, leftTopics }: ShownByBaseline,
 ): Task<void> {
   const { spec, operations } = context
   const run = operations.find(operation => operation.f === 'run')!
@@ -116,7 +118,8 @@ function runProgram(
     awaitsInput: () => awaitsRecoverySteps(context, definition),
     expected: {
       deployment,
-      knownTimers,
+      knownTimers: timers,
+      leftInBaseline: leftTopics,
       hasCheck: definition.check !== undefined,
       feeds: definition.feeds,
       lateTopics: context.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : [name])),

@@ -32,6 +32,7 @@ import { QUIET_US } from '../hosting/traffic/quiet-periods.ts'
 import type { KnownTimers } from '../hosting/traffic/timer-wait.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { CoverageRecord, ServiceRecord } from '../record/service-record.ts'
+import type { ReadTopic } from '../record/traffic-record.ts'
 import type { ServiceRuns, ServiceSettings } from './service-settings.ts'
 
 /** The cache is limited by steps, because the runs that trials share are small, and must outlast many others. */
@@ -81,6 +82,8 @@ export class SimulatedReferences {
 
   /** Undefined until the baseline has run. */
   timers: KnownTimers | undefined = undefined
+  /** The topics that programs load and leave in the baseline. Undefined unless it has run before each trial. */
+  leftTopics: readonly ReadTopic[] | undefined = undefined
 
   private readonly minSteps: number
 
@@ -179,6 +182,7 @@ export class SimulatedReferences {
       return this.baseline(runs)
     }
     this.timers = { sites: record.traffic?.timerSites ?? new Set(), haveWork: hasTimedWork(run, this.definition) }
+    if (this.precedesTrials) this.leftTopics = record.traffic?.leftTopics ?? []
     this.survey = survey
     this.hasIsolatedWrites = record.hasIsolatedWrites
     this.coverage = coverage
@@ -186,11 +190,15 @@ export class SimulatedReferences {
     return (this.shared.baseline = run)
   }
 
-  /** Makes the baseline if a trial depends on it: for the feeds to fill, and the timers to wait for. */
+  /** Makes the baseline if a trial depends on it: for the feeds to fill, and the timers and topics to wait for. */
   async prepareTrial(runs: ServiceRuns): Promise<void> {
+    if (this.precedesTrials) await this.baseline(runs)
+  }
+
+  private get precedesTrials(): boolean {
     const { definition } = this
-    const isCompared = definition.defaultCheck && !hasOnlyOperations(definition)
-    if (isCompared || this.loadableFeeds.length > 0) await this.baseline(runs)
+    const mayDependOnIt = definition.defaultCheck || definition.writes.length > 0
+    return (mayDependOnIt && !hasOnlyOperations(definition)) || this.loadableFeeds.length > 0
   }
 
   private get loadableFeeds(): readonly string[] {

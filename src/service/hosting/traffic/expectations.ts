@@ -1,6 +1,7 @@
 /** Declares the settings from which `ServiceTraffic` decides how long a trial waits for its services to finish. */
 import type { Feed } from './loaded-topics.ts'
 import type { Deployment } from '../../../config/workload.ts'
+import type { ReadTopic } from '../../record/traffic-record.ts'
 import type { LateWorkOptions } from './late-work.ts'
 import type { KnownTimers } from './timer-wait.ts'
 
@@ -12,6 +13,7 @@ export interface Expectations extends LateWorkOptions {
    */
   readonly deployment: Deployment | undefined
   readonly knownTimers?: KnownTimers | undefined
+  readonly leftInBaseline?: readonly ReadTopic[] | undefined
   /** A trial cannot know which late work the user's `check` expects. */
   readonly hasCheck?: boolean
   readonly feeds?: readonly Feed[]

@@ -1,23 +1,24 @@
 /**
- * Recognizes the topics that a process loads at its start and then leaves on purpose, as it does with a table. It must
- * have got all that the topic had when it asked, and have stopped fetching before it began its other work. A consumer
- * that stops halfway or later has stalled, and so has one that leaves a feed whose records need side effects.
+ * Recognizes the topics that a process loads and then leaves on purpose, as it does with a table or a changelog. It must
+ * have got all records before the ends that it saw. A consumer that stops halfway has stalled, and so has one that
+ * leaves a feed whose records need side effects.
+ * One that stalls at the end looks like one that has left, so the baseline decides: a program that leaves a topic there,
+ * and never waits for its records, may do so at any time. Any other must have left before it began its other work.
  * A process that never asks for a topic may have the table from elsewhere, and the state shows whether it has. That is
  * not so for a feed that has got further records, as it does if another program follows it.
  */
 import type { LogEnd } from '../../../../workloads/contract.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/names/partition-name.ts'
-import { type Micros, msToUs } from '../../../base/time.ts'
+import type { Micros } from '../../../base/time.ts'
 import { batchPositions, lastOffsetOf } from '../../../kafka/protocol/records/record-batch.ts'
 import type { LogNames } from '../../../kafka/wire/tap/log-names.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { BrokerConnection } from './broker-connection.ts'
-import type { LogShapes } from './log-shapes.ts'
+import { FETCH_WITHIN_US, type Shapes, TopicReading } from './topic-reading.ts'
 import type { ReadTopic } from '../../record/traffic-record.ts'
 
-/** A consumer that works fetches each of its partitions more often than this. */
-const FETCH_WITHIN_US = msToUs(6_000)
 /** The timestamp with which ListOffsets asks for the end of a log. */
 const LATEST = -1
 
@@ -28,24 +29,22 @@ export interface Feed {
 }
 
 interface Limits {
-  readonly feeds: readonly Feed[] | undefined
+  readonly feeds?: readonly Feed[]
   readonly mustFollow: readonly ReadTopic[]
-}
-
-interface Reading {
-  /** The partitions that had records when the process first asked for the topic. */
-  readonly filled: readonly string[]
-  /** By `topic-partition`, the first end that the process was told, and the offset that it has reached. */
-  readonly ends: Map<string, number>
-  readonly reached: Map<string, number>
-  firstFetchAt?: Micros
-  /** When it last fetched, or first asked for an end. A process need not fetch a topic that it finds empty. */
-  lastAt: Micros
+  /** The topics that programs have left in the baseline. Undefined if it has not run. */
+  readonly leftInBaseline?: readonly ReadTopic[] | undefined
+  /** The run has no faults, and gets one step at a time. */
+  readonly isSerial: boolean
 }
 
 interface Reader {
   readonly program: string
-  readonly topics: Map<string, Reading>
+  readonly topics: Map<string, TopicReading>
+}
+
+interface ProcessReading {
+  readonly isAlive: boolean
+  readonly reading: TopicReading
 }
 
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
@@ -53,21 +52,19 @@ const topicOf = (partition: string): string => partition.slice(0, partition.last
 const partitionOf = (log: string): string => log.replace(/@.*(?=-\d+$)/, '')
 
 /** The processes of a program may divide the partitions among them, but one of them must ask for each. */
-const omitsPartition = (readings: readonly Reading[]): boolean =>
-  readings
-    .flatMap(({ filled }) => filled)
-    .some(partition => !readings.some(({ ends, reached }) => ends.has(partition) || reached.has(partition)))
+const omitsPartition = (readings: readonly TopicReading[]): boolean =>
+  readings.flatMap(({ filled }) => filled).some(partition => !readings.some(one => one.hasAskedFor(partition)))
 
 export class LoadedTopics {
   private readonly now: () => Micros
-  private readonly shapes: Pick<LogShapes, 'startOf' | 'nextRecord'>
+  private readonly shapes: Shapes
   private readonly logEnds: () => Iterable<LogEnd>
   private readonly limits: Limits
   private readonly readers = new Map<Env, Reader>()
   /** When each process accepted its first connection. */
   private readonly servingSince = new Map<Env, Micros>()
 
-  constructor(now: () => Micros, shapes: LoadedTopics['shapes'], logEnds: LoadedTopics['logEnds'], limits: Limits) {
+  constructor(now: () => Micros, shapes: Shapes, logEnds: LoadedTopics['logEnds'], limits: Limits) {
     this.now = now
     this.shapes = shapes
     this.logEnds = logEnds
@@ -77,19 +74,9 @@ export class LoadedTopics {
   /** @param connection must come first among the subscribers, so that it knows the offsets of each fetch */
   follow(program: string, env: Env, connection: Pick<BrokerConnection, 'offsets'>, names: LogNames): Subscriber {
     const { topics } = this.readers.get(env) ?? this.readers.set(env, { program, topics: new Map() }).get(env)!
-    const readingOf = (partition: string): Reading => {
-      const topic = topicOf(partition)
-      if (!topics.has(topic))
-        topics.set(topic, { filled: this.filledIn(topic), ends: new Map(), reached: new Map(), lastAt: this.now() })
+    const readingOf = (topic: string): TopicReading => {
+      if (!topics.has(topic)) topics.set(topic, new TopicReading(this.shapes, this.filledIn(topic), this.now()))
       return topics.get(topic)!
-    }
-    const hasEnd = (partition: string, end: number): void => {
-      const { ends } = readingOf(partition)
-      if (end >= 0 && !ends.has(partition)) ends.set(partition, end)
-    }
-    const reaches = (partition: string, offset: number): void => {
-      const { reached } = readingOf(partition)
-      reached.set(partition, Math.max(offset, reached.get(partition) ?? 0))
     }
     return {
       listOffsets: ({ request, onResponse }) =>
@@ -98,23 +85,22 @@ export class LoadedTopics {
             const asked = request.topics.find(one => one.name === name)?.partitions ?? []
             for (const { partitionIndex: index, offset } of partitions)
               if (asked.some(one => one.partitionIndex === index && Number(one.timestamp) === LATEST))
-                hasEnd(partitionName(name, index), Number(offset))
+                readingOf(name).isToldEnd(partitionName(name, index), Number(offset))
           }
         }),
       read: ({ onResponse }) => {
-        for (const [log, offset] of connection.offsets) {
-          const reading = readingOf(partitionOf(log))
-          reading.firstFetchAt ??= this.now()
-          reading.lastAt = this.now()
-          reaches(partitionOf(log), offset)
-        }
+        const offsets = [...connection.offsets].map(([log, offset]) => [partitionOf(log), offset] as const)
+        const byTopic = groupBy(offsets, ([partition]) => topicOf(partition))
+        for (const [topic, ofTopic] of byTopic) readingOf(topic).fetches(new Map(ofTopic), this.now())
         onResponse(({ fetched }) => {
+          for (const topic of byTopic.keys()) readingOf(topic).responds(this.now())
           for (const { data, ...named } of fetched) {
             const log = data.records?.length ? names.partition(named) : undefined
             const last = log === undefined ? undefined : batchPositions(data.records!).at(-1)
             if (last === undefined) continue
-            hasEnd(partitionOf(log!), data.highWatermark)
-            reaches(partitionOf(log!), lastOffsetOf(data.records!, last) + 1)
+            const partition = partitionOf(log!)
+            const next = lastOffsetOf(data.records!, last) + 1
+            readingOf(topicOf(partition)).getsRecords(partition, next, data.highWatermark)
           }
         })
       },
@@ -149,7 +135,24 @@ export class LoadedTopics {
       !mustFollow.some(one => one.program === program && one.topic === topic) &&
       (feed === undefined || !skipsLoad(program)) &&
       !omitsPartition(all.flatMap(one => (one.program === program && one.env.isAlive ? one.topics.get(topic)! : [])))
-    return all.flatMap(({ program, later }) => (later && !isKept(program, later) && mayLeave(program) ? program : []))
+    const atStart = all.flatMap(({ program, later }) => (later && !isKept(program, later) ? program : []))
+    const atAnyTime = [...groupBy(all, ({ program }) => program)].flatMap(([program, readers]) => {
+      const readings = readers.map(({ env, topics }) => ({ isAlive: env.isAlive, reading: topics.get(topic)! }))
+      return this.hasLeftAtAnyTime({ program, topic }, readings, feed !== undefined) ? program : []
+    })
+    return [...new Set([...atStart, ...atAnyTime])].filter(mayLeave)
+  }
+
+  private hasLeftAtAnyTime({ program, topic }: ReadTopic, all: readonly ProcessReading[], isFeed: boolean): boolean {
+    const { leftInBaseline, isSerial } = this.limits
+    if (all.some(({ isAlive, reading }) => isAlive && !reading.isLoaded)) return false
+    if (leftInBaseline !== undefined) return leftInBaseline.some(one => one.program === program && one.topic === topic)
+    // The service fills its own topic while it runs, so a consumer that dies of its first records has got all of them.
+    const loadsOnly = ({ isAlive, reading }: ProcessReading): boolean =>
+      !reading.hasWaitedForRecords &&
+      (isFeed || reading.hasAskedForEnd) &&
+      (!isAlive || this.now() - reading.lastAt > FETCH_WITHIN_US)
+    return isSerial && all.every(loadsOnly)
   }
 
   /** The topics that each program has asked for, divided by whether it has left them. */
@@ -170,11 +173,7 @@ export class LoadedTopics {
 
   /** @returns the topics that the process reads instead, none if it only serves, or undefined if it has not left */
   private workAfter(env: Env, topics: Reader['topics'], topic: string): readonly string[] | undefined {
-    const { ends, reached, lastAt } = topics.get(topic)!
-    const { shapes } = this
-    const isLoaded = [...ends].every(
-      ([partition, end]) => shapes.nextRecord(partition, reached.get(partition) ?? shapes.startOf(partition)) >= end,
-    )
+    const { isLoaded, lastAt } = topics.get(topic)!
     const goesOn = (from: Micros = 0, until: Micros): boolean => from > lastAt && until > lastAt + FETCH_WITHIN_US
     const others = [...topics].flatMap(([name, other]) => (goesOn(other.firstFetchAt, other.lastAt) ? name : []))
     return isLoaded && (others.length > 0 || goesOn(this.servingSince.get(env), this.now())) ? others : undefined

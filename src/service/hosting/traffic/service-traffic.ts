@@ -110,12 +110,12 @@ export class ServiceTraffic {
     this.account = new ConsumerAccount(now)
     const topics = topicLookup(ends)
     this.names = new LogNames({ ...topics, isRecreated: () => false })
-    const { deployment } = expected
-    this.deployment = deployment
+    const deployment = (this.deployment = expected.deployment)
     this.waitsLong = expected.waitsLong
     this.checksOnlyCalls = expected.checksOnlyCalls === true
     this.groups = deployment && new GroupOffsets(deployment, topics.nameOf, this.shapes.startOf, expected)
-    const limits = { feeds: expected.feeds, mustFollow: runState.given.mustFollow ?? [] }
+    const { mustFollow = [], serialInput } = runState.given
+    const limits = { ...expected, mustFollow, isSerial: serialInput !== undefined }
     this.loadedTopics = facts.isSimulatedService ? new LoadedTopics(now, this.shapes, ends, limits) : undefined
     // Only under conditions may a worker need minutes to move its rows.
     const rows = Object.keys(facts.conditions).length > 0 ? runState.rowWrites : undefined

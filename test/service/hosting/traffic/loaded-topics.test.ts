@@ -94,3 +94,45 @@ it.each([
     expect(outcome(await runUnder(workload, {}, [{ fault: 'kill', point: 'after OffsetCommit' }]))).toBe(result)
   },
 )
+
+const restorer = (mistake: string, env = {}, options: Parameters<typeof collector>[1] = {}) =>
+  collector(mistake, {
+    entry: '../programs/restorer.cjs',
+    feeds: [{ ...EVENTS, partitions: 1 }],
+    writes: [{ name: 'counts', partitions: 1 }],
+    sinks: { 'host api.test': {} },
+    env,
+    ...options,
+  })
+
+it.each([
+  ['none', 'valid'],
+  ['forgets', 'wrong-state'],
+])('a service may restore its changelog when it gets a record, with the mistake %s: %s', LONG, async (one, result) => {
+  expect(outcome(await runUnder(restorer(one), {}, [{ fault: 'kill', point: 'after OffsetCommit' }]))).toBe(result)
+})
+
+it.each([
+  ['none', 'valid'],
+  ['gives-up-later', 'no-progress'],
+])('a service may restore it again and again, with the mistake %s: %s', LONG, async (one, result) => {
+  expect(outcome(await runUnder(restorer(one, { RELOADS: '5' }), {}))).toBe(result)
+})
+
+it('a service with only its own check may restore it too', LONG, async () => {
+  expect(outcome(await runUnder(restorer('none', {}, { defaultCheck: false, sinks: {}, check() {} }), {}))).toBe(
+    'valid',
+  )
+})
+
+it('fails a service that waits for the records of its own topic, and stalls at the first', LONG, async () => {
+  expect(outcome(await runUnder(restorer('follower-stalls'), {}))).toBe('no-progress')
+})
+
+it.each([
+  [false, 'valid'],
+  [true, 'no-progress'],
+])('a service reads a feed with `checked: %s` for each record: %s', LONG, async (checked, result) => {
+  const feeds = [EVENTS, { name: 'rates', checked }].map(feed => ({ ...feed, partitions: 1 }))
+  expect(outcome(await runUnder(restorer('none', { RATES: '1' }, { feeds }), {}))).toBe(result)
+})

@@ -1,0 +1,98 @@
+/**
+ * Follows how one process reads one topic. A load begins when the process asks for the ends or fetches, and is complete
+ * when it has got all records before the ends that it saw. Another one begins when it goes back, or reads towards a
+ * later end that it has asked for. Partitions are named as `topic-partition`.
+ */
+import { type Micros, msToUs } from '../../../base/time.ts'
+import type { LogShapes } from './log-shapes.ts'
+
+/** A consumer that works fetches each of its partitions more often than this. */
+export const FETCH_WITHIN_US = msToUs(6_000)
+
+export type Shapes = Pick<LogShapes, 'startOf' | 'nextRecord'>
+
+export class TopicReading {
+  /** The partitions that had records when the process first asked for the topic. */
+  readonly filled: readonly string[]
+  firstFetchAt: Micros | undefined = undefined
+  /** When it last fetched, or first asked for an end. A process need not fetch a topic that it finds empty. */
+  lastAt: Micros
+  hasAskedForEnd = false
+  /** It has kept fetching at the end, or has got records although it had nothing to load. */
+  hasWaitedForRecords = false
+  private readonly shapes: Shapes
+  /** The end of the latest load, and the offset that this load has reached. */
+  private readonly ends = new Map<string, number>()
+  private readonly reached = new Map<string, number>()
+  /** The latest end that it has asked for since its last fetch, and the offset of that fetch. */
+  private readonly nextEnds = new Map<string, number>()
+  private readonly positions = new Map<string, number>()
+  /** Its present series of fetches has begun before an end. */
+  private hasBacklog: boolean
+  private atEndSince: Micros | undefined = undefined
+  private respondedAt: Micros = 0
+
+  constructor(shapes: Shapes, filled: readonly string[], now: Micros) {
+    this.shapes = shapes
+    this.filled = filled
+    this.hasBacklog = filled.length > 0
+    this.lastAt = now
+  }
+
+  isToldEnd(partition: string, end: number): void {
+    if (end < 0) return
+    this.hasAskedForEnd = true
+    this.nextEnds.set(partition, end)
+    if (!this.ends.has(partition)) this.ends.set(partition, end)
+  }
+
+  fetches(offsets: ReadonlyMap<string, number>, now: Micros): void {
+    const hasPaused = now - Math.max(this.lastAt, this.respondedAt) > FETCH_WITHIN_US && this.isLoaded
+    if (hasPaused) [this.hasBacklog, this.atEndSince] = [false, undefined]
+    for (const [partition, offset] of offsets) {
+      const end = this.nextEnds.get(partition)
+      const goesBack = offset < ((hasPaused ? this.reached : this.positions).get(partition) ?? 0)
+      if (goesBack || (end !== undefined && offset < end && this.hasReachedEnd(partition))) {
+        if (end !== undefined) this.ends.set(partition, end)
+        this.reached.delete(partition)
+        this.hasBacklog = true
+        this.atEndSince = undefined
+      }
+      this.nextEnds.delete(partition)
+      this.positions.set(partition, offset)
+      this.reaches(partition, offset)
+    }
+    this.firstFetchAt ??= now
+    this.lastAt = now
+    this.atEndSince = this.isLoaded ? (this.atEndSince ?? now) : undefined
+    this.hasWaitedForRecords ||= now - (this.atEndSince ?? now) > FETCH_WITHIN_US
+  }
+
+  responds(now: Micros): void {
+    this.respondedAt = now
+  }
+
+  /** @param next the offset after the records */
+  getsRecords(partition: string, next: number, highWatermark: number): void {
+    if (!this.ends.has(partition) && highWatermark >= 0) this.ends.set(partition, highWatermark)
+    this.reaches(partition, next)
+    this.hasWaitedForRecords ||= !this.hasBacklog
+  }
+
+  get isLoaded(): boolean {
+    return [...this.ends.keys()].every(partition => this.hasReachedEnd(partition))
+  }
+
+  hasAskedFor(partition: string): boolean {
+    return this.ends.has(partition) || this.reached.has(partition)
+  }
+
+  private hasReachedEnd(partition: string): boolean {
+    const offset = this.reached.get(partition) ?? this.shapes.startOf(partition)
+    return this.shapes.nextRecord(partition, offset) >= (this.ends.get(partition) ?? 0)
+  }
+
+  private reaches(partition: string, offset: number): void {
+    this.reached.set(partition, Math.max(offset, this.reached.get(partition) ?? 0))
+  }
+}

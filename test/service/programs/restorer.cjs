@@ -1,0 +1,62 @@
+// Counts events. It writes the count after each to a changelog, which it reads up to the end when it gets a record and
+// has no counts: after its start, after a rebalance, and with RELOADS after every few records.
+const { Kafka, logLevel } = require('kafkajs')
+
+const { KAFKA_BROKERS, MISTAKE, RELOADS, RATES } = process.env
+const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
+const [admin, producer, consumer] = [kafka.admin(), kafka.producer(), kafka.consumer({ groupId: 'restorer' })]
+let counts
+let loads = 0
+
+async function read(topic) {
+  const values = []
+  const [{ low, high }] = await admin.fetchTopicOffsets(topic)
+  if (low === high) return values
+  const givesUp = MISTAKE === 'gives-up-later' && ++loads > 1
+  const sizes = givesUp && { maxBytesPerPartition: 1 }
+  const reader = kafka.consumer({ groupId: `reader-${Math.random()}`, maxWaitTimeInMs: 100, ...sizes })
+  await reader.subscribe({ topic, fromBeginning: true })
+  await new Promise(resolve => {
+    const eachMessage = async ({ message }) => {
+      values.push(JSON.parse(message.value))
+      if (!givesUp && Number(message.offset) + 1 < Number(high)) return
+      reader.pause([{ topic }])
+      resolve()
+    }
+    reader.run({ autoCommit: false, eachMessage })
+  })
+  await reader.disconnect()
+  return values
+}
+
+async function eachMessage({ message }) {
+  const { id } = JSON.parse(message.value)
+  if (counts === undefined) {
+    const entries = MISTAKE === 'forgets' && message.offset !== '0' ? [] : await read('counts')
+    counts = new Map(entries.map(entry => [entry.id, entry.count]))
+  }
+  const count = counts.get(id) ?? counts.size + 1
+  if (!counts.has(id)) await producer.send({ topic: 'counts', messages: [{ value: JSON.stringify({ id, count }) }] })
+  counts.set(id, count)
+  const rates = RATES && (await read('rates')).length
+  await fetch(`https://api.test/events/${id}`, { method: 'PUT', body: JSON.stringify({ count, rates }) })
+  if (count % RELOADS === 0) counts = undefined
+}
+
+/** Follows the changelog, as if to publish its entries, until it has got one. */
+async function follow() {
+  await admin.fetchTopicOffsets('counts')
+  const follower = kafka.consumer({ groupId: 'follower', maxWaitTimeInMs: 100 })
+  await follower.subscribe({ topic: 'counts', fromBeginning: true })
+  await follower.run({ eachMessage: async () => void follower.pause([{ topic: 'counts' }]) })
+}
+
+async function main() {
+  await Promise.all([admin.connect(), producer.connect()])
+  consumer.on(consumer.events.GROUP_JOIN, () => void (counts = undefined))
+  process.once('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
+  await consumer.subscribe({ topic: 'events', fromBeginning: true })
+  await Promise.all([consumer.run({ eachMessage }), MISTAKE === 'follower-stalls' && follow()])
+}
+
+main().catch(() => process.exit(1))
