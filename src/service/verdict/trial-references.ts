@@ -161,10 +161,10 @@ export class TrialReferences {
     return this.serial('as-trial')
   }
 
-  /** Returns the same references, but their runs leave a gap at the offset of each record that they leave out. */
-  withGaps(baseline: RunObservation): TrialReferences {
+  /** Returns the same references, but their runs leave the gaps between offsets that `addGaps` gives them. */
+  withGaps(baseline: RunObservation, addGaps = withGaps): TrialReferences {
     const { trial, runs, selection } = this
-    const serial: ReferenceRuns['serial'] = (steps, ...rest) => runs.serial(withGaps(steps, trial.steps), ...rest)
+    const serial: ReferenceRuns['serial'] = (steps, ...rest) => runs.serial(addGaps(steps, trial.steps), ...rest)
     const longer = async () => (await this.longer())!
     const gapped = { ...runs, serial, ...(runs.longer && { longer }) }
     const references = new TrialReferences(trial, gapped, selection, baseline)

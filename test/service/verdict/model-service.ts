@@ -6,6 +6,7 @@
 import { withEntityKeys } from '../../../src/service/verdict/observation/entity-keys.ts'
 import type { StateCheck } from '../../../workloads/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
+import { classifyStatement } from '../../../src/base/sql/classify.ts'
 import { draw32 } from '../../../src/base/random.ts'
 import { repeatedOrder } from '../../../src/service/verdict/baseline/commit-order.ts'
 import type { ReferenceRuns, ReferenceStep } from '../../../src/service/verdict/baseline/reference-runs.ts'
@@ -102,6 +103,12 @@ export class World {
     this.wrote(`table ${table}`, row)
   }
 
+  /** Changes a row as this SQL statement would. */
+  upsert(table: string, row: Row, sql: string): void {
+    this.put(table, { ...this.get(table, row['key']), ...row })
+    this.writes.push({ ...this.writes.pop()!, overwrites: true, statement: classifyStatement(sql, 'postgres').words })
+  }
+
   /** Adds to the column `total` of a row. */
   add(table: string, key: string | number, amount: number): void {
     this.put(table, { key, total: Number(this.get(table, key)?.['total'] ?? 0) + amount })
@@ -177,6 +184,8 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly hasRequests?: boolean | ((n: number) => boolean)
   /** The key of the entity to which a request belongs. */
   readonly keyOf?: (n: number) => string
+  /** The offset of each record in the trial. */
+  readonly offsetOf?: (n: number) => number
   /** The request that gets a 422 in every run. */
   readonly invalid?: number
   /** The topics that the service reads. */
@@ -224,7 +233,10 @@ function observe(model: Model, all: readonly Timed[], seed: number, hasWaitedLon
   const state = [...world.rows, ...world.sent]
   const { writes, errors, now: endedAt } = world
   return withEntityKeys({
-    steps: [...new Set(all.map(({ n }) => n))].map(n => ({ ...stepOf(model, n, intervals), ...commits.get(n) })),
+    steps: [...new Map(all.map(({ n, offset }) => [n, offset]))].map(([n, offset]) => ({
+      ...stepOf(model, n, intervals, offset),
+      ...commits.get(n),
+    })),
     intervals,
     rowHistory,
     effects: state,
@@ -282,6 +294,7 @@ function stepOf(
   { feeds = [], hasRequests, invalid, keyOf, origin, source: sourceOf, value: given = '' }: Model,
   n: number,
   intervals: readonly StepInterval[],
+  offset = n >> 1,
 ): ObservedStep {
   const source = sourceOf?.(n) ?? feeds[n % feeds.length]?.name ?? 'orders'
   const feed = feeds.find(({ name }) => name === source)
@@ -296,7 +309,7 @@ function stepOf(
     checks: checked ? 'all' : 'repeats',
     ...((typeof hasRequests === 'function' ? hasRequests(n) : hasRequests)
       ? requestOf(n, n === invalid ? 422 : 200, keyOf?.(n))
-      : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
+      : { record: { topic: source, partition: n % 2, offset, value } }),
     deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
   }
   return { ...step, ...selectionOf(feed, step) }
@@ -313,7 +326,7 @@ export function runModel(model: Model, deliveries: readonly Delivery[]) {
   })
   const timed = deliveries.map((delivery, at): Timed => {
     const [n, fault] = typeof delivery === 'number' ? [delivery] : delivery
-    return { n, id: idOf(n), offset: n >> 1, fault, at: (at + 1) * SECOND }
+    return { n, id: idOf(n), offset: model.offsetOf?.(n) ?? n >> 1, fault, at: (at + 1) * SECOND }
   })
   const trialOf = (hasWaitedLong: boolean): RunObservation => {
     const run = observe(model, timed, 4, hasWaitedLong)

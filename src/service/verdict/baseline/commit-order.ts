@@ -159,6 +159,20 @@ export function withGaps(order: Order, all: readonly ObservedStep[]): Order {
 }
 
 /**
+ * Gives each record the gap that puts it at its offset in the trial. The offsets between may be those of markers,
+ * aborted records, repeats or records that the order leaves out, and the log may begin above 0.
+ */
+export function withOffsets(order: Order, all: readonly ObservedStep[]): Order {
+  const sent = new Set(order.map(({ id }) => id))
+  const gaps = new Map(
+    queuesOf(all.filter(({ id, record }) => record && sent.has(id))).flatMap(queue =>
+      queue.map(({ id, record }, at) => [id, record!.offset - (queue[at - 1]?.record!.offset ?? -1) - 1] as const),
+    ),
+  )
+  return order.map(step => (gaps.get(step.id) ? { ...step, gap: gaps.get(step.id)! } : step))
+}
+
+/**
  * Gives each record the timestamp that it has in the trial. Those of one key still rise, or a service that drops a
  * record of the same millisecond would do so in the reference run too.
  */

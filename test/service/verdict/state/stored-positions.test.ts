@@ -5,7 +5,7 @@
 // @module-tag long
 import { hash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { type Delivery, type Model, outcomeOf, upTo, verdictOf, type World } from '../model-service.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from '../model-service.ts'
 
 type Store = (world: World, record: { readonly n: number; readonly offset: number }) => void
 
@@ -116,4 +116,51 @@ describe('offsets after dead letters that have made a call first', () => {
   it('do not pass if one is stale by the number of dead letters before it', async () => {
     expect(await outcomeOf(model, withFaults({ 2: 'error', 10: 'stale', 11: 'error' }))).not.toBe('valid')
   })
+})
+
+describe('a condition that leaves offsets unused', () => {
+  const MOVED: Partial<Model> = { trial: { hasConditions: true }, offsetOf: n => 7 + 3 * (n >> 1) }
+
+  describe.each(Object.entries(STORES))('with offsets in %s', (_, store) => {
+    it.each([[{}], [{ 4: 'error' }]])('keeps them compared after the faults %j', async faults => {
+      const { outcome, state } = await verdictOf({ ...storing(store), ...MOVED }, withFaults(faults))
+      expect(outcome).toBe('valid')
+      expect(state!.coverage.flatMap(({ uncompared }) => uncompared)).toEqual([])
+    })
+  })
+
+  const idFromOffset: Store = (world, { n, offset }) => world.send('out', { id: idOf(n), event: `${n % 2}-${offset}` })
+
+  it('does not hide an id that is made from a wrong offset', async () => {
+    const model = { ...storing(idFromOffset), ...MOVED }
+    expect(await outcomeOf(model, upTo(12))).toBe('valid')
+    expect(await outcomeOf(model, withFaults({ 10: 'stale' }))).toBe('wrong-state')
+  })
+
+  it.each<[string, (distance: number, isBatch: boolean) => number]>([
+    ['one at a time', distance => distance],
+    ['only within a batch', (distance, isBatch) => (isBatch ? distance : 1)],
+  ])('does not hide that a service counts offsets for records, %s', async (_, counted) => {
+    const handle: Model['handle'] = ({ id, n, offset = 0, fault }, world) => {
+      const last = world.memory[n % 2] ?? offset - 1
+      world.memory[n % 2] = offset
+      idFromOffset(world, { n, offset })
+      world.put('bills', { key: id, count: counted(offset - last, fault === 'batch') })
+    }
+    const inBatches = upTo(12).map((n): Delivery => [n, 'batch'])
+    expect(await outcomeOf({ handle, ...MOVED }, inBatches)).toBe('wrong-state')
+  })
+})
+
+it('accepts offsets in a call whose items a timer groups differently in the run with moved records', async () => {
+  const handle: Model['handle'] = ({ id, n, offset = 0, fault }, world) => {
+    world.memory.push(id, offset)
+    if (n < 11 && (fault === 'batch' || (offset >= 100 && n === 0))) return
+    const all = world.memory.splice(0)
+    const rows = all.flatMap((one, at) => (at % 2 === 0 ? { id: one, insertId: `at-${all[at + 1]}` } : []))
+    world.call('https://warehouse.test/rows', { rows })
+  }
+  const model: Model = { handle, trial: { hasConditions: true }, offsetOf: n => 2 * (n >> 1) }
+  expect(await outcomeOf(model, withFaults({ 3: 'batch' }))).toBe('valid')
+  expect(await outcomeOf(model, [...withFaults({ 3: 'batch' }), 11])).toBe('handled-twice')
 })
