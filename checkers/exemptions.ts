@@ -97,6 +97,8 @@ export interface DamageLimits {
    * @default 0
    */
   readonly shiftedTimes?: number
+  /** In how many rows a repeated SQL statement may set a time that is null without faults, such as `updated_at`. */
+  readonly updatedTimes?: number
 }
 
 /** A larger amount is a risk. The retries during an outage may repeat a step a few times. */
@@ -113,6 +115,7 @@ export const USUAL_DAMAGE: Required<DamageLimits> = {
   uncommittedRecords: 0,
   mismatchedValues: 0,
   shiftedTimes: 0,
+  updatedTimes: 0,
 }
 
 /** This damage is a wrong result, so its limit is 0 unless the definition states another. */

@@ -85,6 +85,7 @@ export const EXCEPTIONS = {
       'Two runs without faults disagree on the value, the database numbers the column, or it follows the clock.',
     limit:
       'The value is null only where it is null without faults, and two sinks that share it there still share it. ' +
+      'A repeated SQL statement may set a null to the current time, which is the risk `updatedTimes`. ' +
       'A text keeps the parts on which those runs agree and which come from the input. A generated key of one ' +
       'step does not go to a second. The clocks explain a time, with a minute to spare, or 15 for whole minutes ' +
       'or a jitter. The tolerance for times is at least 12 hours.',

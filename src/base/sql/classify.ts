@@ -27,6 +27,8 @@ export interface SqlStatement {
   readonly calls: ReadonlySet<string>
   /** The savepoint that it sets, releases or rolls back to. */
   readonly savepoint: string | undefined
+  /** Its distinct keywords and names in lower case, joined by spaces. They are equal for any values and number of rows. */
+  readonly words: string
 }
 
 /** What all statements of a text do together, as a trace stores it. */
@@ -63,6 +65,11 @@ export interface Reference {
 
 const lowered = (token: Token): string => unquoted(token).toLowerCase()
 
+const wordsIn = (tokens: readonly Token[]): readonly string[] =>
+  tokens.flatMap(token =>
+    token.inner ? wordsIn(token.inner) : /^\p{L}|^_/u.test(lowered(token)) ? lowered(token) : [],
+  )
+
 /** Finds a keyword. After a dot or AS the same word is a name. */
 const indexOf = (tokens: readonly Token[], keyword: string): number =>
   tokens.findIndex(({ word }, at) => word === keyword && !isLabel(tokens, at))
@@ -75,6 +82,7 @@ const hasPair = (tokens: readonly Token[], first: string, second: string): boole
 
 class ParsedStatement implements SqlStatement {
   readonly verb: string
+  readonly words: string
   readonly writes: SqlWrite[] = []
   readonly reads: SqlTable[] = []
   readonly calls = new Set<string>()
@@ -90,6 +98,7 @@ class ParsedStatement implements SqlStatement {
     this.found = found
     this.dialect = dialect
     this.verb = this.statement(tokens)
+    this.words = [...new Set(wordsIn(tokens))].join(' ')
   }
 
   /** @returns its verb */

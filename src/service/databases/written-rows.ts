@@ -85,6 +85,7 @@ export function notePostgresWrites(
         writes,
         reads: one.reads,
         savepoint: one.savepoint,
+        words: one.words,
       }
       const ids = (): ReadonlySet<number> => (allIds ??= idsOfUnit(unit))[text] ?? new Set()
       const uncountedWrites = one.writes.length - (tag.startsWith('SELECT') ? 0 : 1)

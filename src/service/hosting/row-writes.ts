@@ -19,7 +19,7 @@ export const positionInTrace = ({ isTraced, lastRow = -1 }: Env, link?: number):
   isTraced ? { traced: { row: lastRow, link } } : {}
 
 export interface RanStatement extends Pick<PendingWrite, 'traced'> {
-  readonly statement: Pick<SqlStatement, 'verb' | 'writes' | 'reads' | 'savepoint'>
+  readonly statement: Pick<SqlStatement, 'verb' | 'writes' | 'reads' | 'savepoint' | 'words'>
   /** Returns the record ids in the statement's text and values. It is called only if it names a table or fails. */
   ids(): ReadonlySet<number>
   readonly error: DatabaseError | 'injected' | undefined
@@ -100,6 +100,7 @@ export class RowWrites {
         isUncounted,
         overwrites,
         isDelete,
+        statement: statement.words,
         ...(traced && { traced }),
       })
     }

@@ -25,6 +25,8 @@ export interface SinkWrite {
   readonly isUncounted?: boolean | undefined
   /** Set only for databases: the write may replace a row, as an UPDATE does. */
   readonly overwrites?: boolean
+  /** Set only for SQL: the `words` of the statement. */
+  readonly statement?: string
   readonly time: Micros
   /** Set only for records: where the broker stored the first record. Its transaction may still be aborted. */
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
@@ -62,6 +64,8 @@ export interface PendingWrite {
   /** The write may replace a row, as an UPDATE does. */
   readonly overwrites: boolean
   readonly isDelete?: boolean
+  /** Set only for SQL: the `words` of the statement. */
+  readonly statement?: string
   /** The write went to a Redis key that the definition does not list in `results`. */
   readonly isUndeclared?: boolean
   readonly traced?: TracePosition | undefined

@@ -64,6 +64,7 @@ export interface StateResult {
   /** The failed requests that have some of their results, but not the one without an id in `sink`. */
   readonly partialRequests?: readonly { readonly id: number; readonly sink: string }[]
   readonly shiftedTimes?: readonly ShiftedTime[]
+  readonly updatedTimes?: readonly UpdatedTime[]
   readonly mismatches?: readonly Mismatch[]
   /** `never-handled` in `allowed` has accepted a difference, for which no harmless explanation was then sought. */
   readonly hasAllowedLoss?: true
@@ -88,6 +89,13 @@ export interface CopiesWithoutId {
 export interface Mismatch {
   readonly id: number
   readonly columns: readonly { readonly sink: string; readonly column: string }[]
+}
+
+/** A repeated statement has set these times of a row, which are null without faults. */
+export interface UpdatedTime {
+  readonly sink: string
+  readonly ids: readonly number[]
+  readonly columns: readonly string[]
 }
 
 /** A row has a timestamp that differs from the reference run's, and only the tolerance for backoffs accepts it. */

@@ -170,6 +170,20 @@ function shiftedTimeDamage(steps: readonly AccountedStep[], { comparison, sinks 
   }))
 }
 
+/** Counts the rows in which a repeated statement has set a time, such as `updated_at`, and nothing else. */
+function updatedTimeDamage(steps: readonly AccountedStep[], { comparison, sinks }: CheckedRun): readonly Damage[] {
+  const all = comparison.state?.updatedTimes ?? []
+  return all.slice(0, 1).map(({ sink, ids, columns }) => ({
+    limit: 'updatedTimes',
+    amount: all.length,
+    step: steps.find(({ id }) => ids.includes(id)),
+    accept: sinks.line(sink, { ignore: columns }),
+    text:
+      `a repeated write set a time that is null without faults in ${count(all.length, 'row')}, such as ` +
+      `${columns[0]} of ${withoutCredentials(sink)}`,
+  }))
+}
+
 /** Returns the accepted repeat with the most copies, because `limits.copies` applies to each step by itself. */
 function mostCopies(checkedRun: CheckedRun): readonly Damage[] {
   const { state } = checkedRun.comparison
@@ -286,6 +300,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, 
       },
     ),
     ...shiftedTimeDamage(steps, checkedRun),
+    ...updatedTimeDamage(steps, checkedRun),
     ...mostCopies(checkedRun),
   ]
 }

@@ -33,6 +33,7 @@ import { headerDifferences } from './header-differences.ts'
 import { ClockTimes } from '../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
 import { clockColumns, roundedColumns, shiftedTimes, timeDifferences, type TimedPair } from './time-differences.ts'
+import { type UpdatedRow, updatedRows, withoutUpdatedTimes } from './updated-times.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 
 type CachedComparison = readonly [
@@ -163,15 +164,16 @@ export class SinkComparer {
     const earlier = this.cachedDifferences.get(model) ?? []
     const known = earlier.find(([a, b]) => a === expected && b === actual)
     if (known !== undefined) return known[2]
-    const rows: RowsPair = [this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink)]
+    const whole = this.rowsBeforeRepeats(sink, expected, actual)
+    const rows: RowsPair = [comparedRows(model, whole[0]), comparedRows(model, whole[1])]
     const ofRows = rowDifferences(...rows)
     const found = [
       ...ofRows,
       // The sink may accept the repeats, so they must not hide a loss.
       ...(ofRows.every(({ kind }) => kind === 'repeated') ? this.missingCopies(sink, expected, actual) : []),
       ...this.hiddenLosses(sink, expected, actual, rows),
-      ...this.withClocks(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
-      ...this.changedTexts(sink, expected, actual),
+      ...this.withClocks(sink, expected, actual, whole).flatMap(pair => timeDifferences(model, pair)),
+      ...this.changedTexts(sink, expected, whole),
       ...this.batchDifferences(sink, expected, actual, ofRows),
       ...this.changedHeaders(sink, expected, actual),
     ]
@@ -182,7 +184,19 @@ export class SinkComparer {
   /** Returns the rows whose times are within the tolerance for backoffs, but further apart than the clocks explain. */
   shiftedTimes(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
     const faultFree = this.faultFreePairs.flatMap(pair => this.withClocks(sink, ...pair))
-    return this.withClocks(sink, expected, actual).flatMap(pair => shiftedTimes(this.modelOf(sink), pair, faultFree))
+    const pairs = this.withClocks(sink, expected, actual, this.rowsBeforeRepeats(sink, expected, actual))
+    return pairs.flatMap(pair => shiftedTimes(this.modelOf(sink), pair, faultFree))
+  }
+
+  /** Returns the rows in which a repeated statement has set a time. `differences` leaves those times out. */
+  updatedRows(sink: string, expected: RunObservation, actual: RunObservation): readonly UpdatedRow[] {
+    const rows: RowsPair = [this.rowsOf(expected, sink), this.rowsOf(actual, sink)]
+    return updatedRows(sink, this.modelOf(sink), [expected, actual], rows)
+  }
+
+  private rowsBeforeRepeats(sink: string, expected: RunObservation, actual: RunObservation): RowsPair {
+    const updated = this.updatedRows(sink, expected, actual)
+    return [this.rowsOf(expected, sink), withoutUpdatedTimes(this.rowsOf(actual, sink), updated)]
   }
 
   /**
@@ -268,9 +282,8 @@ export class SinkComparer {
     return [...losses, ...repeatsInBatches(faultFree, rows[1], ignore)]
   }
 
-  private changedTexts(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+  private changedTexts(sink: string, expected: RunObservation, rows: RowsPair): readonly RowDifference[] {
     const runs = [this.runs.baseline, expected].map(run => ({ rows: this.rowsOf(run, sink), run }))
-    const rows: RowsPair = [this.rowsOf(expected, sink), this.rowsOf(actual, sink)]
     return textDifferences(this.modelOf(sink), rows, { pairs: this.pairsOf(sink), runs })
   }
 
@@ -345,9 +358,10 @@ export class SinkComparer {
   }
 
   /** Pairs the rows of two runs with their clocks. The result is empty if the clocks of a run are not known. */
-  private withClocks(sink: string, a: RunObservation, b: RunObservation): readonly TimedPair[] {
+  private withClocks(sink: string, a: RunObservation, b: RunObservation, rows?: RowsPair): readonly TimedPair[] {
     if (a.clocks === undefined || b.clocks === undefined) return []
-    return [{ rows: [this.rowsOf(a, sink), this.rowsOf(b, sink)], clock: new ClockTimes(...a.clocks, ...b.clocks) }]
+    const clock = new ClockTimes(...a.clocks, ...b.clocks)
+    return [{ rows: rows ?? [this.rowsOf(a, sink), this.rowsOf(b, sink)], clock }]
   }
 
   private stateOf(run: RunObservation): RowsBySink {

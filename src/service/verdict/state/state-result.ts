@@ -10,7 +10,7 @@ import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
-import type { ShiftedTime, StateResult } from '../comparison.ts'
+import type { ShiftedTime, StateResult, UpdatedTime } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { countIds } from './batch-contents.ts'
 import type { MayBeBatched } from './batches.ts'
@@ -87,6 +87,7 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
     whyNotCompared(state, written)
   const copies = unknown === undefined ? copiesWithoutId(comparer, sinks, references, trial) : []
   const shiftedTimes = written.flatMap(sink => shiftedTimesIn(state, sink))
+  const updatedTimes = written.flatMap(sink => updatedTimesIn(state, sink))
   const mismatches = findMismatches(comparer, sinks, [baseline, reference], trial)
 
   // Recordings store the result, so what is empty is left out.
@@ -97,6 +98,7 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
   if (copies.length > 0) details.copies = copies
   if (effectiveFailedSteps.length > 0) details.begun = effectiveFailedSteps
   if (shiftedTimes.length > 0) details.shiftedTimes = shiftedTimes
+  if (updatedTimes.length > 0) details.updatedTimes = updatedTimes
   if (mismatches.length > 0) details.mismatches = mismatches
   if (state.hasAllowedLoss) details.hasAllowedLoss = true
   return { differences, ...details, coverage, hasComparedValues, unused: unusedSinks, unknown }
@@ -183,6 +185,15 @@ function shiftedTimesIn(state: ComparedState, sink: string): readonly ShiftedTim
       return { sink, ids: difference.actual!.ids, laterMs: difference.laterMs!, columns }
     })
     .filter(({ ids }) => !ids.some(id => state.excusedIds.has(id)))
+}
+
+/** Returns the times that repeated statements have set, beside the reference run that explains the sink. */
+function updatedTimesIn(state: ComparedState, sink: string): readonly UpdatedTime[] {
+  if (state.sinks.of(sink).role !== 'result') return []
+  const runs = [state.expected, ...state.inOtherOrders, ...state.withOtherSteps]
+  const reference = runs.find(run => state.comparer.differences(sink, run, state.actual).length === 0)
+  const updated = state.comparer.updatedRows(sink, reference ?? state.expected, state.actual)
+  return updated.map(({ row, columns }) => ({ sink, ids: row.ids, columns }))
 }
 
 /** Returns the failed steps that must have taken effect, because only a reference run with them explains a sink. */

@@ -1,0 +1,71 @@
+/**
+ * Finds the rows in which a repeated statement has only set a time that is null without faults.
+ *
+ * For example, a service runs `INSERT ... ON CONFLICT (id) DO UPDATE SET updated_at = now()` for each order.
+ * 1. Order 7 is delivered twice, so its row has an `updated_at`. That is no wrong state.
+ * 2. After an error, another statement sets `cancelled_at` of order 8. That is one, because it repeats nothing.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
+import type { SinkWrite } from '../../record/writes.ts'
+import { ClockTimes } from '../baseline/clock-times.ts'
+import { comparedRows, type RowsPair, type SinkModel } from '../baseline/sink-model.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { StateRow } from '../observation/rows.ts'
+import { changedValues, rowDifferences } from './row-differences.ts'
+
+export interface UpdatedRow {
+  readonly row: StateRow
+  /** The columns that have a time of the trial, and are null in the reference run. */
+  readonly columns: readonly string[]
+}
+
+type Runs = readonly [reference: RunObservation, trial: RunObservation]
+
+/** @param rows those of the two runs, with all their columns */
+export function updatedRows(sink: string, model: SinkModel, runs: Runs, rows: RowsPair): readonly UpdatedRow[] {
+  const [usual = [], actual = []] = runs.map(({ writes }) =>
+    writes.filter(write => write.statement !== undefined && write.hasChanged && isSameSink(write.sink, sink)),
+  )
+  const { clocks } = runs[1]
+  if (clocks === undefined || !actual.some(({ overwrites }) => overwrites)) return []
+  const clock = new ClockTimes(...clocks)
+  const known = new Set(usual.map(({ statement }) => statement))
+  const ofOtherStatements = new Set(actual.flatMap(one => (known.has(one.statement) ? [] : one.statement!.split(' '))))
+  const bySource = new Map(rows[1].map(row => [row.source, row]))
+  const found = rowDifferences(comparedRows(model, rows[0]), comparedRows(model, rows[1])).flatMap(difference => {
+    const row = difference.actual && bySource.get(difference.actual.source)
+    const values = changedValues(difference)
+    const isUpdatedTime = ({ column, expected }: (typeof values)[number]): boolean =>
+      expected === null &&
+      clock.isNow(clock.read(row!.cells.get(column) ?? '')) &&
+      !ofOtherStatements.has(column.split(/[.[]/)[0]!.toLowerCase())
+    return row && values.length > 0 && values.every(isUpdatedTime)
+      ? { row, columns: values.map(({ column }) => column) }
+      : []
+  })
+  // A write without an id does not show its row, so each repeat there explains any one row.
+  return [...groupBy(found, ({ row }) => row.ids.join()).values()].flatMap(all =>
+    all.slice(0, countRepeats(all[0]!.row, usual, actual)),
+  )
+}
+
+/** How many more times the trial has run the statements with which the reference run writes the row. */
+function countRepeats(row: StateRow, usual: readonly SinkWrite[], actual: readonly SinkWrite[]): number {
+  const mayWriteRow = ({ ids, overwrites }: SinkWrite) =>
+    overwrites && (row.ids.length === 0 || row.ids.some(id => ids.has(id)))
+  const [before, after] = [usual, actual].map(all => groupBy(all.filter(mayWriteRow), ({ statement }) => statement))
+  return [...before!].reduce(
+    (sum, [text, { length }]) => sum + Math.max(0, (after!.get(text)?.length ?? 0) - length),
+    0,
+  )
+}
+
+/** Returns the rows as they were before those times were set, so that their other columns can be compared. */
+export function withoutUpdatedTimes(rows: readonly StateRow[], updated: readonly UpdatedRow[]): readonly StateRow[] {
+  const columnsOf = new Map(updated.map(({ row, columns }) => [row, columns]))
+  return rows.map(row => {
+    const columns = columnsOf.get(row)
+    return columns ? { ...row, cells: new Map([...row.cells].filter(([column]) => !columns.includes(column))) } : row
+  })
+}
