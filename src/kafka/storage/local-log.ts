@@ -28,6 +28,11 @@ export class LocalLog {
   readonly segments: SegmentList
   /** The offset of the next record. */
   private end: number
+  /**
+   * Where the log ends in the active segment, if a failed append has left batches after that. Readers get them only once
+   * the log end has been set again (LocalLog#nextOffsetMetadata).
+   */
+  private endPosition: number | undefined = undefined
   /** All records below this offset are durable. */
   private durableEnd: number
   private readonly env: Env
@@ -71,7 +76,8 @@ export class LocalLog {
     while (segment !== undefined && segment.baseOffset < endOffset) {
       const next = this.segments.after(segment)
       const isWhole = endOffset >= (next === undefined ? this.end : next.baseOffset)
-      const endPosition = isWhole ? segment.size : (segment.positionOf(endOffset) ?? segment.size)
+      const size = next === undefined ? (this.endPosition ?? segment.size) : segment.size
+      const endPosition = isWhole ? size : (segment.positionOf(endOffset) ?? size)
       const bytes = segment.read(startOffset, maxBytes, endPosition, minOneMessage)
       if (bytes !== undefined) return bytes
       if (segment.hasDamagedLengthFrom(startOffset))
@@ -89,7 +95,10 @@ export class LocalLog {
   /** @throws IndexFailure; the batches are then in the segment, beyond the log end (LocalLog#append) */
   append(bytes: Uint8Array, headers: readonly BatchHeader[], writes: IndexWrites | undefined): void {
     const { lastOffset } = headers.at(-1)!
-    this.segments.active.append(bytes, lastOffset, writes)
+    const { active } = this.segments
+    this.endPosition ??= active.size
+    active.append(bytes, lastOffset, writes)
+    this.endPosition = undefined
     this.end = lastOffset + 1
   }
 
@@ -194,10 +203,12 @@ export class LocalLog {
   private openSegment(baseOffset: number): void {
     Segment.removeFiles(this.env, this.directory, baseOffset)
     this.segments.add(new Segment(this.env, this.directory, baseOffset, this.config))
+    this.endPosition = undefined
   }
 
   private moveEnd(offset: number): void {
     this.end = offset
+    this.endPosition = undefined
     this.durableEnd = Math.min(this.durableEnd, offset)
     this.truncations++
     this.env.spawn('truncate-flush', this.flushTruncation(this.segments.active))

@@ -67,6 +67,17 @@ describe('an index that fills up during the append of a follower', () => {
 })
 
 describe('a failed write to the offset or time index', () => {
+  it('hides the batch from readers until the log end is set again', () => {
+    const { log } = afterFailure('.index')
+    const offsetsRead = () => {
+      const bytes = log.read(0, 10_000, log.logEndOffset, true)
+      return batchPositions(bytes).map(at => baseOffsetOf(bytes, at))
+    }
+    expect(offsetsRead()).toEqual([0])
+    write(log, 'c', 3)
+    expect(offsetsRead()).toEqual([0, 1, 1])
+  })
+
   it('leaves the batch beyond the log end, so that readers get it in place of the next one', () => {
     const { env, log } = afterFailure('.index')
     expect(env.observed('index-write-failed')).toMatchObject([{ index: 'offset', offset: 1 }])
