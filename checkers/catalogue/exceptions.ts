@@ -82,7 +82,7 @@ export const EXCEPTIONS = {
   },
   varies: {
     evidence:
-      'Two runs without faults disagree on the value, the database numbers the column, or it follows the clock.',
+      'Two runs without faults disagree on the value, it grows with latency, the database numbers the column, or it follows the clock.',
     limit:
       'The value is null only where it is null without faults, and two sinks that share it there still share it. ' +
       'A repeated SQL statement may set a null to the current time, which is the risk `updatedTimes`. ' +

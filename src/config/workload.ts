@@ -356,8 +356,8 @@ export const ADMINISTRATOR_HOST = 'client-administrator'
 /** Adds partitions to the topics of a user's service, and resets its offsets. */
 export const SERVICE_OPERATOR_HOST = 'client-service-operator'
 
-/** What differs for the records of a reference run: their offsets, or their partitions too. */
-export type InputMove = 'offsets' | 'partitions'
+/** What differs for the records of a reference run: their offsets, their partitions too, or their calls' latency. */
+export type InputMove = 'offsets' | 'partitions' | 'latency'
 
 /** The most records, requests or operations that can be asked for in one trial. */
 export const MAX_OPERATIONS = 60_000

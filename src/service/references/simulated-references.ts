@@ -66,7 +66,7 @@ const PATIENT: SerialInput = {
 export class SimulatedReferences {
   private readonly definition: ResolvedService
   /** These runs depend on the definition alone, so every worker and every replay gets the same ones. */
-  private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle', RunObservation>> = {}
+  private readonly shared: Partial<Record<'baseline' | 'repeated' | 'slower' | 'idle', RunObservation>> = {}
   /**
    * Caches recent serial runs, because experiments share their input, and the report of a failure repeats its trial.
    */
@@ -139,6 +139,10 @@ export class SimulatedReferences {
         const gapUs = Math.ceil(REPEATED.lastsUs / Math.max(1, first.intervals.length - 1))
         const steps = repeatedOrder(first, REPEATED.fromUs, gapUs)
         return (shared.repeated ??= await serial('baseline', { steps, skipsGeneratedKeys: true }))
+      },
+      async slowerBaseline() {
+        const steps = repeatedOrder(await baseline(), 0, 0)
+        return (shared.slower ??= await serial('baseline', { steps, move: 'latency' }))
       },
       async serial(order, pace, move) {
         if (order.length === 0 && pace === 'patient') return (shared.idle ??= await serial('baseline', { steps: [] }))

@@ -83,7 +83,8 @@ describe.each([
 
 describe('an event with the key of an entity, whose random id has digits like those of a step', () => {
   const handle: Model['handle'] = ({ n, fault }, world) => {
-    const [booking, status] = [keyOf(n), n % 2 === 0 ? 'held' : 'paid']
+    const booking = keyOf(n)
+    const status = n % 2 === 0 ? 'held' : 'paid'
     const event = fault === 'digits' ? 'd1241926' : `e${world.random()}`
     world.put('bookings', { key: booking, status })
     world.send('events', fault === 'no key' ? { event: 'd1241926', status } : { event, booking, status })

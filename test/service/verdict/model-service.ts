@@ -186,6 +186,8 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly keyOf?: (n: number) => string
   /** The offset of each record in the trial. */
   readonly offsetOf?: (n: number) => number
+  /** The fault that marks each record of the baseline with slower calls. */
+  readonly whenSlower?: string
   /** The request that gets a 422 in every run. */
   readonly invalid?: number
   /** The topics that the service reads. */
@@ -350,6 +352,7 @@ export function runModel(model: Model, deliveries: readonly Delivery[]) {
   const runs: ReferenceRuns = {
     baseline: async () => baseline,
     repeatedBaseline: async () => (repeated ??= serial(repeatedOrder(baseline, 0, SECOND / 4), 1)),
+    slowerBaseline: async () => serial(baselineSteps, 0, model.whenSlower),
     async serial(steps, pace, move) {
       paces.push(pace)
       return {

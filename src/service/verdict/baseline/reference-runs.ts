@@ -36,6 +36,8 @@ export interface ReferenceRuns {
   baseline(): Promise<RunObservation>
   /** The steps of the baseline in the same order, with other times, random numbers and generated keys. */
   repeatedBaseline(): Promise<RunObservation>
+  /** The steps of the baseline with slightly slower calls. Absent in real time, where durations vary anyway. */
+  slowerBaseline?(): Promise<RunObservation>
   /** Sends these steps of the trial without faults. Without any steps, the run shows the idle service. */
   serial(steps: readonly ReferenceStep[], pace: ReferencePace, move?: InputMove): Promise<RunObservation>
   /** Repeats the baseline or a `patient` run with some of its steps. The times are on the clock of that run. */

@@ -55,6 +55,8 @@ export class SinkComparer {
    * partitions.
    */
   private readonly moved = new Map<string, readonly RowsPair[]>()
+  /** For each sink that stores durations, the pairs of runs whose calls differ in their latency. */
+  private readonly slowed = new Map<string, readonly RowsPair[]>()
   private readonly excluded = new Map<string, UncomparedReason>()
   /** By sink, the columns with a date that has followed the trial's clock. */
   private readonly dates = new Map<string, readonly string[]>()
@@ -110,6 +112,12 @@ export class SinkComparer {
   /** Learns which columns hold an offset or a partition, from a run in which the input records were moved. */
   learnMovedOffsets(sink: string, reference: RunObservation, moved: RunObservation): void {
     this.moved.set(sink, [[this.rowsOf(reference, sink), this.rowsOf(moved, sink)]])
+    this.models.delete(sink)
+  }
+
+  /** Learns which columns hold a duration, from a run in which the calls were slower. */
+  learnDurations(sink: string, reference: RunObservation, slower: RunObservation): void {
+    this.slowed.set(sink, [[this.rowsOf(reference, sink), this.rowsOf(slower, sink)]])
     this.models.delete(sink)
   }
 
@@ -247,7 +255,7 @@ export class SinkComparer {
 
   private pairsOf(sink: string): readonly RowsPair[] {
     const repeated = this.faultFreePairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
-    return [...repeated, ...(this.moved.get(sink) ?? []), ...(this.batched.get(sink) ?? [])]
+    return [...repeated, ...[this.moved, this.slowed, this.batched].flatMap(pairs => pairs.get(sink) ?? [])]
   }
 
   private changedHeaders(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {

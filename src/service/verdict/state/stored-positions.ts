@@ -19,6 +19,7 @@ import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { StateRow } from '../observation/rows.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
+import { learnDurations } from './durations.ts'
 import { changedValues } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
@@ -50,7 +51,8 @@ async function withGapsOfConditions(references: TrialReferences, sinks: Sinks) {
   if (moveOf(trial, gapped) !== undefined) return undefined
   if (!(await gapsChangeOnlyOffsets({ plain, gapped, moved }, references, sinks))) return undefined
   // A gap may mislead a service only within a batch, as when it takes the distance of two offsets for a count.
-  const [plainBatches, gappedBatches] = [await references.atOnce(), await exact.atOnce()]
+  const plainBatches = await references.atOnce()
+  const gappedBatches = await exact.atOnce()
   if (plainBatches === undefined || gappedBatches === undefined) return undefined
   const stored = changedColumns(plain, gapped, comparer)
   return changedColumns(plainBatches, gappedBatches, comparer).every(one => stored.includes(one)) ? exact : undefined
@@ -183,7 +185,8 @@ async function skipsWork(sink: string, compared: readonly RunObservation[], runs
 }
 
 /**
- * Teaches the comparer which columns hold offsets or partitions, if a condition has moved the trial's records.
+ * Teaches the comparer which columns hold offsets or partitions, if a condition has moved the trial's records. It learns
+ * the durations first, or a run with moved records might differ in them too.
  * @param suspects the sinks that differ from the quick reference run
  */
 export async function learnPositions(
@@ -193,6 +196,7 @@ export async function learnPositions(
   sinks: Sinks,
 ): Promise<void> {
   const { trial, runs } = references
+  await learnDurations(suspects, references, comparer)
   if (trial.hasConditions !== true) return
   const quick = await references.quick()
   const partitions = new Map(quick.steps.map(({ id, record }) => [id, record?.partition]))
