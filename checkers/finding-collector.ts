@@ -11,6 +11,20 @@ import { type UnknownReason, withVerdict } from './verdict.ts'
 
 export const KEPT_INSTANCES = 8
 
+let keptInstances = KEPT_INSTANCES
+
+export const keepsAllFindings = (): boolean => keptInstances === Infinity
+
+/** The checkers that `check` runs keep every instance. They are synchronous, so no other check sees this. */
+export function withAllFindings<T>(check: () => T): T {
+  keptInstances = Infinity
+  try {
+    return check()
+  } finally {
+    keptInstances = KEPT_INSTANCES
+  }
+}
+
 /** What a checker writes about an instance of an anomaly. `Finding` explains the fields. */
 export interface FindingBody<A extends AnomalyId = AnomalyId> {
   readonly title: string
@@ -77,9 +91,9 @@ export class FindingCollector {
     const { kept } = kind
     let place = kept.length
     while (place > 0 && ranksAbove(instance, kept[place - 1]!)) place--
-    if (place >= KEPT_INSTANCES) return
+    if (place >= keptInstances) return
     kept.splice(place, 0, instance)
-    if (kept.length > KEPT_INSTANCES) kept.pop()
+    if (kept.length > keptInstances) kept.pop()
   }
 
   /**

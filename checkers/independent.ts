@@ -13,6 +13,7 @@ import type { BuiltInResultType, ResultTypes } from './result-types.ts'
 import { show } from './show.ts'
 import { ValueTable } from './value-table.ts'
 import { reasonIn, reworded, type UnknownReason } from './verdict.ts'
+import { keepsAllFindings } from './finding-collector.ts'
 
 type Tuple = readonly [Json, Json]
 
@@ -169,7 +170,8 @@ export function checkEachKey(checker: Checker, history: KeyedHistory, context: C
     for (const [anomaly, count] of Object.entries(result.bad ?? {})) bad[anomaly] = (bad[anomaly] ?? 0) + count
     for (const finding of result.findings) {
       const list = finding.status === 'bad' ? failures : others
-      if (list.length < MAX_FINDINGS) list.push({ ...finding, title: `Key ${key}: ${finding.title}`, key })
+      if (list.length < MAX_FINDINGS || keepsAllFindings())
+        list.push({ ...finding, title: `Key ${key}: ${finding.title}`, key })
     }
   }
   return {

@@ -17,6 +17,7 @@ export type {
   SqliteDefinition,
   StoreDefinition,
 } from './service/definition/definition.ts'
+export type { ExpectedFailure } from './config/expected-failure.ts'
 export type { FailureResponse } from './base/failure-response.ts'
 export type {
   FedRecord,

@@ -38,6 +38,7 @@ import type { BuiltInState } from './built-in-state.ts'
 import type { RunRecord } from './run-record.ts'
 import type { UserCheckResult } from './user/scripts/user-check.ts'
 import type { UserRecord } from './user/user-record.ts'
+import type { ExpectedFailure } from '../src/config/expected-failure.ts'
 
 interface CommonMembers<State extends RunState> {
   readonly name: string
@@ -82,6 +83,7 @@ interface UserMembers<T extends RunTypes> extends OwnVerdict<T> {
   readonly userCode: UserCode
   /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
   readonly allowed: readonly string[]
+  readonly expectedFailures: readonly ExpectedFailure[]
   /** Runs the user's check on a drained trial, before any control run resets a database. */
   runUserCheck(trial: T['record'], runState: T['state'], testsCheck?: boolean): Promise<UserCheckResult>
 }

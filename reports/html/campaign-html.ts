@@ -73,6 +73,7 @@ interface ResultCounts {
   readonly invalid: number
   readonly unknown: number
   readonly known: number
+  readonly expected?: number
 }
 
 export interface CampaignFailure {
@@ -188,19 +189,21 @@ function unknownHtml({ seed, workload, reason, command, report }: CampaignPage['
 }
 
 const RESULTS = ['trials', 'valid', 'invalid', 'unknown', 'known'] as const
+const HEADINGS: Readonly<Record<string, string>> = { known: 'known issues', expected: 'expected failures' }
 
 function workloadsHtml({ totals, workloads, rows = [] }: CampaignPage): string {
   const ifDescribed = (html: string): string => (rows.length === 0 ? '' : html)
+  const results = [...RESULTS, ...(totals.expected ? (['expected'] as const) : [])]
   const rowHtml = (name: string, counts: ResultCounts, row?: WorkloadRow): string =>
     `<tr>${ifDescribed(`<td><b>${escapeHtml(row?.result ?? '')}</b></td>`)}<td>${escapeHtml(name)}</td>` +
     ifDescribed(`<td>${escapeHtml(row?.property ?? '')}</td>`) +
     ifDescribed(`<td class="number">${escapeHtml(String(row?.operations ?? ''))}</td>`) +
-    `${RESULTS.map(result => `<td class="number">${counts[result]}</td>`).join('')}</tr>`
+    `${results.map(result => `<td class="number">${counts[result] ?? 0}</td>`).join('')}</tr>`
   const header = [
     ifDescribed('<th scope="col">result</th>'),
     '<th scope="col">workload</th>',
     ifDescribed('<th scope="col">property</th><th scope="col" class="number">operations</th>'),
-    ...RESULTS.map(name => `<th scope="col" class="number">${name === 'known' ? 'known issues' : name}</th>`),
+    ...results.map(name => `<th scope="col" class="number">${HEADINGS[name] ?? name}</th>`),
   ]
   const rowOf = new Map(rows.map(row => [row.name, row]))
   const names = Object.keys(workloads).sort()

@@ -15,6 +15,7 @@ import { joinShards } from '../plan/sweep/join-shards.ts'
 import { count } from '../base/text/words.ts'
 import { coded, type UnknownReason } from '../../checkers/verdict.ts'
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
+import { expiredLines } from './summary/expected-lines.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
@@ -167,9 +168,14 @@ export class CampaignTally {
     const { trials, nondeterminism } = this.counts
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
+      ...this.expired,
       ...this.unknownReasons.map(({ reason }) => reason),
       ...(nondeterminism === 0 ? [] : [`${count(nondeterminism, 'trial')} gave other digests in a second run`]),
     ]
+  }
+
+  private get expired(): readonly string[] {
+    return expiredLines({ workloads: Object.fromEntries(this.workloads) })
   }
 
   get unknownReasons(): UnknownReason[] {
@@ -254,7 +260,7 @@ export class CampaignTally {
     const unsteady = this.found.filter(({ error }) => error === ExitCode.Determinism).length
     return strongest(
       this.harnessError,
-      invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
+      invalid > unsteady || this.expired.length > 0 ? ExitCode.Invalid : ExitCode.Valid,
       nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
       (unknown > 0 && this.isUnknownFailing) || this.whyUntested.length > 0 ? ExitCode.Unknown : ExitCode.Valid,
       (trials === 0 && !this.mayBeEmpty) || isIncomplete || this.notRun.size > 0 ? ExitCode.NothingRun : ExitCode.Valid,

@@ -5,13 +5,15 @@ import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
 import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 import { namingOf } from './setting-names.ts'
+import { unmetLines } from './summary/expected-lines.ts'
 
-/** The warnings about trials that did not run. Every reporter shows them. */
+/** The warnings about trials that did not run, and failures that did not occur. Every reporter shows them. */
 export const warningLines = (outcome: CampaignOutcome): readonly string[] => [
   ...(outcome.withoutTrial ?? []).map(
     name => `warning: ${name} got no trial, so it was not tested: raise ${namingOf(outcome)('seeds')}`,
   ),
   ...scheduleWarnings(outcome),
+  ...unmetLines(outcome),
 ]
 
 /**

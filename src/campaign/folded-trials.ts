@@ -68,6 +68,7 @@ export function addMarks(into: CampaignTotals, more: CampaignTotals): void {
 
 export function addTotalsWithoutMarks(into: CampaignTotals, more: CampaignTotals): void {
   for (const name of NUMBERS) into[name] += more[name]
+  if (more.expected !== undefined) into.expected = (into.expected ?? 0) + more.expected
   if (more.operations !== undefined) into.operations = (into.operations ?? 0) + more.operations
   if (more.stats !== undefined) into.stats = addStats(into.stats, more.stats)
   addCounts(into.anomalies, more.anomalies)

@@ -6,6 +6,7 @@ import { isArbitrary } from '../base/shrinkable.ts'
 import { METADATA_MODES } from '../config/cluster.ts'
 import { MAX_BROKERS } from '../config/given-settings.ts'
 import { MAX_OPERATIONS } from '../config/workload.ts'
+import { DISTURBANCES } from '../config/expected-failure.ts'
 
 /** More partitions than any trial needs; they would take minutes to start. */
 const MAX_PARTITIONS = 10_000
@@ -82,6 +83,25 @@ const describedCluster = fields(
 
 const guarantees = GUARANTEES.map(({ id }) => id)
 
+const printed = filled('a text, as the failure has printed it')
+
+const expectedFailure = fields(
+  { anomaly: printed, reason: filled('say why the failure is accepted, for example with a link to its ticket') },
+  {
+    input: printed,
+    sink: printed,
+    column: printed,
+    limit: printed,
+    checker: printed,
+    operation: printed,
+    message: printed,
+    cause: printed,
+    after: z.enum(DISTURBANCES),
+    expires: z.iso.date("a day as a text, such as '2027-03-31'"),
+  },
+  'paste the entry that the failure has printed',
+)
+
 export const COMMON_FIELDS = {
   describes: z.string(),
   cluster: z.union([files, describedCluster], `${FILES}, or an object with these \`files\``),
@@ -90,6 +110,7 @@ export const COMMON_FIELDS = {
   narrowCheck: z.boolean(),
   requires: z.array(z.enum(guarantees), `a list of: ${guarantees.join(', ')}`),
   allowed: texts("a list of anomalies, such as ['handled-twice']"),
+  expectedFailures: z.array(expectedFailure, 'a list of the entries that failures have printed'),
   harmless: texts("a list of variables, settings and files, such as ['REGION', 'accounts.json']"),
   checkers: z.array(
     checkedByUse,

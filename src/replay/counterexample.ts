@@ -4,22 +4,12 @@ import { CHECK_FAILED } from '../../checkers/check-failed.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { callEvidenceOf, evidenceOf, stateEvidenceOf, builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
-import { idsByOffset } from '../../reports/page/record-ids.ts'
-import type { SentInput } from '../../reports/story/input-steps.ts'
-import type { Workload } from '../../workloads/contract.ts'
 import { partitionName } from '../base/names/partition-name.ts'
 import { masked } from '../base/secrets/secrets.ts'
-import {
-  hasStoredInput,
-  inputGroups,
-  isInputOperation,
-  type WorkloadInput,
-  type InputOperation,
-} from '../config/input.ts'
+import { hasStoredInput, inputGroups, type WorkloadInput, type InputOperation } from '../config/input.ts'
 import type { History } from '../history/operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { CounterexampleSection } from '../../reports/report-model.ts'
-import { hasUserCode } from '../config/workload-kind.ts'
 
 /** More than this is no counterexample that anyone reads. The plan file has all of the input. */
 const MAX_LINES = 12
@@ -112,30 +102,4 @@ function ofFailedEntity(all: readonly InputOperation[], input: WorkloadInput, fi
   const entities = named.map(entityOf)
   const isOwn = (entity: unknown): boolean => entities.some(other => isDeepStrictEqual(entity, other))
   return named.length === 0 ? all : all.filter(one => named.includes(one) || isOwn(entityOf(one)))
-}
-
-/** The records and requests that were sent to a user's code, by time. None for a workload that ships. */
-export function sentInputs({ operations }: Plan, workload: Workload, history: History): SentInput[] {
-  if (!hasUserCode(workload)) return []
-  const { input } = workload
-  const { firstId } = workload.userCode
-  const planned = new Map(operations.filter(isInputOperation).map(operation => [operation.id, operation]))
-  const places = new Map(
-    Object.entries(idsByOffset(history)).flatMap(([partition, ids]) =>
-      // Of the copies of a record, the first one counts.
-      Object.entries(ids)
-        .map(([offset, id]) => [id, { partition, offset: Number(offset) }] as const)
-        .toReversed(),
-    ),
-  )
-  return history.flatMap(({ type, f, value, node = '', time, index }): SentInput[] => {
-    if (type !== 'invoke' || (f !== 'send' && f !== 'request') || !Array.isArray(value)) return []
-    const operation = planned.get(f === 'send' ? value[0]?.[2] : value[1] - firstId)
-    if (operation?.f !== f) return []
-    const id = firstId + operation.id
-    const text = masked(input.describe(operation))
-    const record = places.get(operation.id)
-    const sent = { id, isRequest: f === 'request', text, host: node, time, operation: index, record: record ?? null }
-    return [operation.f === 'send' && operation.broken ? { ...sent, isBroken: true } : sent]
-  })
 }

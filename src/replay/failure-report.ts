@@ -22,13 +22,10 @@ import { isShipped } from '../../workloads/index.ts'
 import { guaranteeConfigOf } from '../backend/plan-guarantees.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
-import { hasSeenNewSteps } from '../trial/users/traced-references.ts'
-import { applyConditions } from '../plan/conditions/apply-conditions.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
 import { explainMasks } from '../service/hosting/secrets/explain-masks.ts'
 import { ColumnarTrace } from '../simulator/trace/columnar-trace.ts'
-import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import type { Timeline } from '../../reports/trace/timeline/timeline.ts'
 import { buildId } from '../stored/build-id.ts'
 import { runAttributed } from '../trial/attribution/attribute-findings.ts'
@@ -36,7 +33,7 @@ import type { RunOptions } from '../trial/run-plan.ts'
 import type { FailedTrial } from '../trial/shrink-failure.ts'
 import { sizeOf } from '../trial/plan-size.ts'
 import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
-import { withControls } from './cause-controls.ts'
+import { withControls } from '../trial/explain/cause-controls.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
 import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
@@ -44,12 +41,13 @@ import { riskFinding } from '../trial/users/damage-risks.ts'
 import { notesOf, noteTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { userCodeOf } from './user-code.ts'
-import { counterexampleOf, sentInputs } from './counterexample.ts'
-import { explain } from './explain-finding.ts'
+import { counterexampleOf } from './counterexample.ts'
+import { explain } from '../trial/explain/explain-finding.ts'
+import { seenRuns } from '../trial/explain/seen-run.ts'
 import type { TracedContinuation, TracedReference } from '../trial/running-trial.ts'
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 import { isService } from '../config/workload-kind.ts'
-import { asService, asUserWorkload } from '../../workloads/kinds.ts'
+import { asUserWorkload } from '../../workloads/kinds.ts'
 import type { RecordedWrite } from '../../reports/story/service/recorded-writes.ts'
 
 /** What is known about a trial before its run for the report. */
@@ -224,21 +222,14 @@ export function describeRun(
 ): TracedRun {
   const { plan, token, expected, home = homeOf(workload, undefined), removed, followed } = request
   const finding = findingOf(request, ofTrial)
-  const continued =
-    finding && request.continued && hasSeenNewSteps(finding, request.continued) ? request.continued : undefined
-  const result = continued ? { ...ofTrial, history: continued.history } : ofTrial
-  const { trace = traceOfTrial, addedSteps = [], writes = request.writes } = continued ?? {}
+  const seenFor = seenRuns({ ...request, result: ofTrial, trace: traceOfTrial }, workload)
+  const seen = { ...seenFor(finding, request.control), references: request.references }
+  const { plan: applied, timeline, trace, history, inputs, references } = seen
+  const result = trace === traceOfTrial ? ofTrial : { ...ofTrial, history }
   const subject = finding ?? request.subject ?? subjectWithoutFailure(plan, result)
-  const checked = { findings: result.findings, history: result.history }
-  const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
+  const checked = { findings: result.findings, history }
   const userCode = asUserWorkload(workload)?.userCode
   const varied = inVariant(workload, plan.variant)
-  const planned = applyConditions(plan, asService(varied)?.facts)
-  const applied = continued ? { ...planned, operations: [...planned.operations, ...addedSteps] } : planned
-  const inputs = sentInputs(applied, varied, result.history)
-  // A control run changes the plan, which lacks the new steps.
-  const { references, control } = continued ? { ...request, control: undefined } : request
-  const seen = { plan: applied, timeline, trace, history: result.history, inputs, writes, references, control }
   const ofStory = { ...seen, ...checked, isShipped: isShipped(workload), isMinimal: isMinimal(request) }
   const { program, sideBySide, causes = [], story, warnings: untold = [] } = toldRun(subject, seen, ofStory, varied)
   const notes = shownNotes(result)

@@ -81,7 +81,8 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   if (untested) return { run: describeRun(asked, workload, asUnknown(result, untested), run.trace), likeness }
   if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
   const kept = pinnedBy(reproduction, result)
-  if (points === undefined) return { run: { ...run, pinned: kept }, likeness }
+  // A run that fails as expected shows that its faults still test the code.
+  if (points === undefined || result.expected) return { run: { ...run, pinned: kept }, likeness }
   const pin = await checkPin({ plan, workload, result, points }, { ...pinOf(reproduction), signal })
   const { failed, unknownReason } = pin
   if (failed === undefined) {

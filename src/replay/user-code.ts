@@ -1,15 +1,13 @@
 /** What a report adds for a run of a user's code: labels for its hosts, and its lines for code frames. */
-import { readFileSync } from 'node:fs'
 import type { Finding } from '../../checkers/contract.ts'
 import { codeExcerpts } from '../../reports/code-excerpts.ts'
 import { hostLabels, labelled } from '../../reports/host-labels.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { userTexts } from '../../reports/user-texts.ts'
 import type { UserCode } from '../../workloads/contract.ts'
-import { pathNamed } from '../../workloads/user/scripts/user-place.ts'
-import { decodeLeniently } from '../base/files/file-text.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { TracedRun } from './failure-report.ts'
+import { filesIn } from '../trial/explain/user-files.ts'
 
 type Run = Pick<TracedRun, 'plan' | 'timeline' | 'trace' | 'story'> & { readonly findings: readonly Finding[] }
 
@@ -42,19 +40,4 @@ export function labelledTitle(finding: Finding, plan: Plan, userCode: UserCode |
 function wordsOfUser({ checker, anomaly, title, contradiction }: Finding, plan: Plan): string[] {
   if (checker !== plan.workload && anomaly !== 'client-error') return []
   return [title, contradiction].map(text => text.replaceAll(/client-\d+ \(/g, '('))
-}
-
-/** Reads a file that a line of the user's code names. */
-export const filesIn =
-  (folder: string) =>
-  (file: string): string | undefined =>
-    textOf(pathNamed(folder, file))
-
-/** Stacks may name code that a program has generated, or a source that was not published. */
-function textOf(path: string | undefined): string | undefined {
-  try {
-    return path === undefined ? undefined : decodeLeniently(readFileSync(path))
-  } catch {
-    return undefined
-  }
 }

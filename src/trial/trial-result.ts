@@ -9,6 +9,7 @@ import type { Reached } from './coverage/situations.ts'
 import { firstReason, reasonIn, type UnknownReason } from '../../checkers/verdict.ts'
 import type { OperationStats } from '../history/operation-stats.ts'
 import type { Digests } from '../plan/digests.ts'
+import type { ExpectedFailure } from '../config/expected-failure.ts'
 
 /** The verdict, the findings and the history of one trial, which `replayToken` returns. */
 export interface TrialResult {
@@ -16,6 +17,8 @@ export interface TrialResult {
   readonly results: readonly CheckResult[]
   /** All findings of all checkers, bad findings first. */
   readonly findings: readonly Finding[]
+  /** The findings that `expectedFailures` names. They are not among `findings`. */
+  readonly expected?: readonly ExpectedFinding[]
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
   readonly history: readonly Operation[]
@@ -51,6 +54,11 @@ export interface TrialResult {
     /** Replays the run with the fix. Absent if its plan is too large for a token, or contains a credential. */
     readonly token?: string
   }
+}
+
+export interface ExpectedFinding {
+  readonly finding: Finding
+  readonly entries: readonly ExpectedFailure[]
 }
 
 /** The finding that makes a trial fail: the first bad finding. */

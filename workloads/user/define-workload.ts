@@ -69,6 +69,7 @@ import { suiteReferences, type SuiteReferences } from './suite-references.ts'
 import { scriptVerdict } from './user-result.ts'
 import type { RunSettings } from '../run-state.ts'
 import type { ScriptRecord } from './user-record.ts'
+import type { ExpectedFailure } from '../../src/config/expected-failure.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -164,6 +165,11 @@ export interface WorkloadDefinition {
    * @default []
    */
   readonly allowed?: readonly string[]
+  /**
+   * Failures that you accept for now. Each is listed, and does not change the exit code. A failure prints its entry.
+   * @default []
+   */
+  readonly expectedFailures?: readonly ExpectedFailure[]
   /** Variables whose values are no secrets, and so are not masked. */
   readonly harmless?: readonly string[]
 }
@@ -238,6 +244,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     checkers: trialCheckers(definition.checkers),
     ...(checksOperations && { kafkaHistory: withoutRecorded }),
     allowed: definition.allowed ?? [],
+    expectedFailures: definition.expectedFailures ?? [],
     needsCleanElections: needsCleanElections(definition.requires),
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
     userCode: withRecheck(userCode, definition),

@@ -11,6 +11,7 @@ import type { ScriptRecord } from './user-record.ts'
 import type { SuiteReferences } from './suite-references.ts'
 import { checkCrashes } from './operations/crashes.ts'
 import { recordedStats } from './scripts/run-checkers.ts'
+import { expectsFailures } from '../../src/config/expected-failure.ts'
 
 /** @param folder the folder from which findings name the user's files */
 export function scriptVerdict(
@@ -54,7 +55,7 @@ function userResult(
   const { findings: ofUser, isOfLog, ...ofCheckers } = userVerdict(trial)
   const findings = [...ofClients.findings, ...ofUser]
   const options = { name: checker, findings, requires, allowed, written: trial.writtenTopics }
-  const result = checkFindings(options, trial.cluster, trial.log)
+  const result = checkFindings({ ...options, keepsAll: expectsFailures(definition) }, trial.cluster, trial.log)
   const emptiness = trial.whyNothingRead ?? (trial.hasActed || isOfLog ? undefined : 'no client did anything')
   if (emptiness === undefined) return withReason(result, ofClients.incomplete ?? reasonIn(ofCheckers))
   return withReason(becauseOf(emptiness, result), coded('nothing-checked', emptiness))

@@ -84,7 +84,7 @@ function lostAfter(activity: RecordActivity, context: DetectorContext): FoundCau
   const withIds = new Set(context.attempts.filter(one => one.isWrite && one.ids.length > 0).map(({ sink }) => sink))
   const isLacking = ({ sink }: Attempt): boolean =>
     activity.isReportedSink(sink) && (activity.missedSinksText !== '' || withIds.size === 0 || withIds.has(sink))
-  return [
+  const claims = [
     ...(isPrompt ? markedBeforeWork(delivery, isLacking, context) : []),
     ...overtaken(
       delivery,
@@ -93,6 +93,8 @@ function lostAfter(activity: RecordActivity, context: DetectorContext): FoundCau
     ),
     ...(failure === undefined ? committedEarly(delivery, samples, context) : afterFailure(failure, delivery, context)),
   ]
+  // The process may have gone on with the next record, because its own commit of this one was stored unnoticed.
+  return claims.length > 0 ? claims : failedEarlyCommit(activity, samples, context)
 }
 
 function countedDelivery(activity: RecordActivity, context: DetectorContext): Delivery | undefined {
@@ -120,8 +122,8 @@ function countedDelivery(activity: RecordActivity, context: DetectorContext): De
 }
 
 /**
- * Detects a service that commits before it writes, and skipped the write because the commit returned an error. The
- * coordinator may have stored that commit nevertheless.
+ * Detects a service that commits before it writes, and skipped the write because the commit got an error or no
+ * response. The coordinator may have stored that commit nevertheless.
  */
 function failedEarlyCommit(
   activity: RecordActivity,
@@ -132,9 +134,15 @@ function failedEarlyCommit(
   const commitsFirst = samples.length > 0 && samples.every(({ afterUs }) => afterUs > 0)
   if (last === undefined || !commitsFirst || activity.writes.length > 0) return []
   const read = activity.reads.find(one => isSameProcess(one, last))!
-  const commit = commitAfter(read, activity.record, context.timeline, context.trace)
-  if (commit?.data.transactionalId !== null || !INDEFINITE.has(commit.error ?? '')) return []
-  const { offset, error, data } = commit
+  const { record } = activity
+  const isOwn = ({ offset }: ServiceCommit): boolean =>
+    recordBefore(record.partition, offset, context.timeline) === record.offset
+  const counted = commitAfter(read, record, context.timeline, context.trace)
+  const isOfLater = counted !== undefined && (counted.isConfirmed || counted.isStored) && !isOwn(counted)
+  const commit = isOfLater ? commitAfter(read, record, context.timeline, context.trace, counted.index) : counted
+  if (commit?.data.transactionalId !== null || commit.isConfirmed) return []
+  const { offset, error = 'no response', data } = commit
+  if (commit.error === undefined ? !isOwn(commit) : !INDEFINITE.has(error)) return []
   const text =
     `${context.nameOf(read.event.host)} asked to commit offset ${offset} of ${activity.record.partition} ` +
     `before it had written anything for ${activity.name}. It got ${error}, but such a commit may be stored all the ` +
@@ -143,7 +151,7 @@ function failedEarlyCommit(
     ...recordFields(activity),
     committed: offset,
     isAutomatic: isAutomatic(commit, context),
-    error: error!,
+    error,
   }
   return [claim(causeOf('commit-before-work', text, evidence, data), commit)]
 }

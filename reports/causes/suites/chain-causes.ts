@@ -1,11 +1,11 @@
 /** Derives the cause of a property suite's failure from the shape of its chain, and tests it before it is reported. */
-import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
+import { type Cause, type CauseCode, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../../src/base/text/words.ts'
 import type { FindingQuestion } from '../../chain/chain.ts'
 import { effectsOf, isRequest } from '../../chain/effects.ts'
 import { pendingRequests } from '../../chain/pending.ts'
 import { lateStartOf } from '../../chain/positions.ts'
-import { isAddedByTrial, operationOf } from '../../chain/suite-question.ts'
+import { isAddedByTrial, isAt, operationOf, suiteQuestion } from '../../chain/suite-question.ts'
 import { isDirect, type Trail } from '../../chain/trails.ts'
 import { attemptText } from '../../story/service/attempts.ts'
 import type { AskControl } from '../controls.ts'
@@ -52,6 +52,24 @@ export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
     : (confirmedSuspicion(question, run) ?? onlyHarm(question, run))
   if (found === undefined) return []
   return [{ cause: found.cause, proof: [found.decisive], trails: found.trails }]
+}
+
+/**
+ * Returns those of the chosen causes that the run shows, if together they explain the finding, and otherwise none.
+ * @param excused the indices of earlier operations whose results do not count
+ */
+export function causesAmong(isChosen: (code: CauseCode) => boolean, run: Run, excused: readonly number[]): CauseCode[] {
+  const question = run.finding.historyChecker?.isBuiltIn === true ? suiteQuestion(run) : undefined
+  if (question === undefined || question.isStall) return []
+  const earlier = question.trails
+    .filter(trail => excused.some(index => isAt(operationOf(trail), index)))
+    .map(trail => ({ kind: 'unknown-outcome', trail }) as const)
+  const shown = SHAPES.flatMap(shape => shape(question, run)).filter(one => !one.isAside && isChosen(one.cause.code))
+  const isExplained =
+    shown.length > 0 &&
+    isGoneAfter(earlier, question, run) === false &&
+    isGoneAfter([...earlier, ...shown.flatMap(({ corrections }) => corrections)], question, run) === true
+  return isExplained ? [...new Set(shown.map(({ cause }) => cause.code))] : []
 }
 
 function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {

@@ -13,6 +13,7 @@ import { statsLines } from '../../history/operation-stats.ts'
 import { seedOf } from '../../stored/seeds/portable-seed.ts'
 import { keepLine } from './keep-line.ts'
 import type { TestOutput } from './test-output.ts'
+import { expiredLines, proposedLines } from '../../campaign/summary/expected-lines.ts'
 
 const MAX_OTHERS = 10
 
@@ -22,7 +23,8 @@ export const worstFirst = ({ failures }: CampaignOutcome): DistinctFailure[] =>
 
 export function errorText(outcome: CampaignOutcome, output: TestOutput): string {
   const found = worstFirst(outcome).map(one => failureText({ ...one, text: [one.text, ...keepLine(one)].join('\n') }))
-  if (found.length > 0) return [...found, ...output.errors].join('\n')
+  if (found.length > 0)
+    return [...found, ...expiredLines(outcome), ...proposedLines(outcome), ...output.errors].join('\n')
   const unknown = unknownLines(outcome)
   const [first] = outcome.unknownTrials
   const shown = first === undefined ? [] : [reasonLine(first), first.report]

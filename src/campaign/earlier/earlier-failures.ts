@@ -19,6 +19,7 @@ import type { TrialRecord } from '../trial-record.ts'
 import { readFailures, type StoredFailure, storeFile, toStored, writeFailures } from './failure-store.ts'
 import { type ReplaySummary, ReplayThread } from './replay-thread.ts'
 import { hasCommand, isSimulatedService } from '../../config/workload-kind.ts'
+import { hasFailedAsExpected } from '../../trial/expected/expected-marks.ts'
 
 export interface EarlierOptions {
   /** Where failures are stored; undefined: nowhere. */
@@ -29,7 +30,14 @@ export interface EarlierOptions {
   readonly thread?: ReplayThread
 }
 
-const STATUSES = ['passing now', 'still failing', 'failing differently', 'unknown', 'not replayed'] as const
+const STATUSES = [
+  'failing as expected',
+  'passing now',
+  'still failing',
+  'failing differently',
+  'unknown',
+  'not replayed',
+] as const
 
 interface EarlierFailure {
   readonly workload: Workload
@@ -109,12 +117,19 @@ export class EarlierFailures implements TrialListener {
       const deadline = Date.now() + timeMs - this.replayMs
       output.progress(`replaying earlier failure ${at + 1} of ${failures.length}`, true)
       const result = await this.replay(one, thread, signal, deadline).catch(errorText)
-      const { verdict, failure, reason, reasonCode, hasMissedFaults }: Partial<ReplaySummary> =
-        typeof result === 'string' ? { reason: result } : result
+      const {
+        verdict,
+        failure,
+        reason,
+        reasonCode,
+        hasMissedFaults,
+        marks = {},
+      }: Partial<ReplaySummary> = typeof result === 'string' ? { reason: result } : result
       // A replay that was cut short has shown nothing, so its failure stays for the next campaign.
       if (failure === undefined && reasonCode === 'ended-early' && Date.now() >= deadline) break
       const failing = failure?.finding.anomaly === one.stored.anomaly ? 'still failing' : 'failing differently'
-      one.status = failure !== undefined ? failing : verdict === 'valid' ? 'passing now' : 'unknown'
+      const passing = hasFailedAsExpected(marks) ? 'failing as expected' : 'passing now'
+      one.status = failure !== undefined ? failing : verdict === 'valid' ? passing : 'unknown'
       one.reasonCode = reasonCode
       one.hasMissedFaults = verdict === 'valid' && hasMissedFaults === true
       if (output.verbose === true && reason !== undefined) output.note(`${this.nameOf(one)}: ${reason}`)

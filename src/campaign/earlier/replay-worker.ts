@@ -8,7 +8,7 @@ import type { TracedRun } from '../../replay/failure-report.ts'
 import { replayPin } from '../../replay/replay-pin.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import { reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
-import { textsOf, withoutReport } from '../../replay/run-store/report-failure.ts'
+import { entriesOf, textsOf, withoutReport } from '../../replay/run-store/report-failure.ts'
 import { prepareReport } from '../../replay/run-store/write-artifacts.ts'
 import { setStartedAs } from '../../replay/shell-command.ts'
 import { reportFileUses, WATCHED_THREADS } from '../subjects/simulation/executors/file-uses.ts'
@@ -51,6 +51,7 @@ async function replayStored(job: ReplayJob): Promise<ReplaySummary> {
   const reported = {
     ...withoutReport(failure, workload, run.home),
     ...report(run, job),
+    ...(await entriesOf(run, workload)),
     ...(causes && { causes }),
     token: run.token ?? null,
   }

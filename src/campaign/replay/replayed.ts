@@ -65,4 +65,8 @@ export const writesReport = ({ detail }: ReplaySettings): boolean => detail !== 
 
 /** @param expect `valid` or an anomaly */
 export const shows = ({ verdict, result }: Replayed, expect: string): boolean =>
-  expect === 'valid' ? verdict === 'valid' : result?.findings.some(({ anomaly }) => anomaly === expect) === true
+  expect === 'valid'
+    ? verdict === 'valid'
+    : [...(result?.findings ?? []), ...(result?.expected ?? []).map(({ finding }) => finding)].some(
+        ({ anomaly }) => anomaly === expect,
+      )

@@ -111,7 +111,7 @@ async function runPlan(
     warnings: result.verdict === 'valid' ? damageLines(workload.name, damageIn(result.results)) : [],
     likeness,
     divergence: await divergenceOf(likeness, reproduction, result),
-    versionNote: fixes.length > 0 ? undefined : versionNoteOf(reproduction, result),
+    versionNote: fixes.length > 0 || result.expected ? undefined : versionNoteOf(reproduction, result),
   }
 }
 

@@ -11,6 +11,7 @@ import { addCodeCounts, type CodeCounts } from '../../base/runtime/code-counts.t
 import { type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
 import { addStats, type OperationStats } from '../../history/operation-stats.ts'
 import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { hasFailedAsExpected } from '../../trial/expected/expected-marks.ts'
 
 /** The sums over all trials of a campaign, which `runTrials` returns. */
 export interface CampaignTotals {
@@ -20,6 +21,8 @@ export interface CampaignTotals {
   unknown: number
   /** Trials with a known issue of Kafka and no other failure; not counted as valid. */
   known: number
+  /** Trials with no other failure than those of `expectedFailures`; not counted as valid. Absent: none. */
+  expected?: number
   virtualUs: number
   events: number
   /** The operations of clients in the checked histories. */
@@ -79,7 +82,8 @@ export function addToTotals(totals: CampaignTotals, summary: CountedTrial): void
 /** A trial has over a hundred marks, and adding them is the largest cost of a result for the starter of a fleet. */
 export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): void {
   totals.trials++
-  totals[summary.verdict === 'valid' && summary.known.length > 0 ? 'known' : summary.verdict]++
+  if (summary.verdict === 'valid' && hasFailedAsExpected(summary.marks)) totals.expected = (totals.expected ?? 0) + 1
+  else totals[summary.verdict === 'valid' && summary.known.length > 0 ? 'known' : summary.verdict]++
   totals.virtualUs += summary.virtualUs
   totals.events += summary.events
   if (summary.operations !== undefined) totals.operations = (totals.operations ?? 0) + summary.operations

@@ -24,6 +24,8 @@ import { campaignWarnings, warningLines } from '../campaign-warnings.ts'
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/runtime/code-counts.ts'
 import { defectLines, printWorkloads, resultOf } from './workload-table.ts'
 import { statsLines } from '../../history/operation-stats.ts'
+import { expectedLines, proposedLines } from './expected-lines.ts'
+import { isExpectedMark } from '../../trial/expected/expected-marks.ts'
 
 export interface SummaryOptions extends PassOptions {
   readonly showsMarks: boolean
@@ -34,6 +36,7 @@ export function summarise(outcome: CampaignOutcome, options: SummaryOptions, out
   const { showsMarks, page, switchedOff = [] } = options
   if (showsMarks) for (const line of marksOf(totals.marks)) output.row(line)
   const names = Object.keys(outcome.workloads)
+  for (const line of expectedLines(outcome)) output.line(output.style('yellow', line))
   const hasPassed = names.length > 0 && names.every(name => resultOf(name, outcome) === 'PASS')
   if (hasPassed && !output.verbose) return printPass(outcome, options, output)
   if (output.verbose) {
@@ -53,6 +56,7 @@ export function summarise(outcome: CampaignOutcome, options: SummaryOptions, out
     output.line(line)
   for (const line of [...warningLines(outcome), ...defectLines(outcome)]) output.line(output.style('yellow', line))
   for (const problem of problemLines(outcome)) output.line(problem)
+  for (const line of proposedLines(outcome)) output.row(line)
   output.line(totalsOf(outcome))
 }
 
@@ -104,7 +108,7 @@ export const noteLines = (outcome: CampaignOutcome): readonly string[] => [
  */
 export function reachedMarks(marks: MarkCounts): [mark: string, count: number][] {
   const core = coreMarksOf(isOfZooKeeper(marks) ? 'zookeeper' : 'kraft')
-  const further = Object.keys(marks).filter(mark => !core.includes(mark) && !isFaultMark(mark))
+  const further = Object.keys(marks).filter(mark => !core.includes(mark) && !isFaultMark(mark) && !isExpectedMark(mark))
   return [...core, ...further.sort()].map(mark => [mark, marks[mark] ?? 0])
 }
 

@@ -93,12 +93,15 @@ export function countsOf(outcome: CampaignOutcome): string {
   const ofSweeps = [...new Set(swept.map(({ workload }) => workloads[workload]!))]
   const besideSweeps = replayed.filter(name => swept.every(({ workload }) => workload !== name))
   const ofNew = { ...totals, invalid: totals.invalid - besideSweeps.length }
-  const trials = (['valid', 'invalid', 'unknown', 'known'] as const).map(
-    result => [result, ofSweeps.reduce((left, own) => left - own[result], ofNew[result])] as const,
-  )
+  const trials = (['valid', 'invalid', 'unknown', 'known', 'expected'] as const).map(result => {
+    const times = ofSweeps.reduce((left, own) => left - (own[result] ?? 0), ofNew[result] ?? 0)
+    return [result === 'expected' ? 'failed as expected' : result, times] as const
+  })
+  // A run of real processes is checked together with others, so an expected failure is not told from their results.
+  const beside = ofSweeps.some(({ expected }) => expected) ? ', apart from expected failures' : ''
   const ran = [
     ...(swept.length === 0 || trials.some(([, times]) => times > 0) ? [counted('trial', trials)] : []),
-    ...(swept.length === 0 ? [] : [experimentTotals(swept.flatMap(({ tried }) => tried))]),
+    ...(swept.length === 0 ? [] : [experimentTotals(swept.flatMap(({ tried }) => tried)) + beside]),
   ]
   return ran.join('; ') + timeOf(outcome)
 }

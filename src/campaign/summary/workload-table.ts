@@ -76,7 +76,7 @@ export function printWorkloads(
   if (rows.length === 0) return
   const cells = rows.map(({ name, property, trials, operations, result }) => {
     const totals = outcome.workloads[name]!
-    const others = (['invalid', 'unknown', 'known'] as const).filter(verdict => totals[verdict] > 0)
+    const others = (['invalid', 'unknown', 'known', 'expected'] as const).filter(verdict => totals[verdict])
     const remark = others.map(verdict => `${totals[verdict]} ${verdict}`).join(', ')
     return [result, name, remark === '' ? trials : `${trials} (${remark})`, operations, property]
   })

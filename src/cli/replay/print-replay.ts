@@ -21,6 +21,7 @@ import { printTokenHint } from '../replay-command.ts'
 import { reasonLine } from '../../../checkers/verdict.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 import { asService } from '../../../workloads/kinds.ts'
+import { entryName } from '../../config/expected-failure.ts'
 
 const MAX_HARMLESS = 8
 const MISSED_FAULTS = 'A fault or random event of the token did not happen as planned, so the bug may remain.'
@@ -38,6 +39,8 @@ export function printReplay(replayed: Replayed, output: CliOutput): void {
     printTokenHint(failure, output)
   }
   if (failures.length === 0) printHeadline(replayed, output)
+  for (const entry of new Set(replayed.result?.expected?.flatMap(({ entries }) => entries)))
+    output.line(output.style('yellow', `failed as expected with ${entryName(entry)}: ${entry.reason}`))
   if (replayed.versionNote !== undefined) output.line(replayed.versionNote)
   if (failures.length === 0 || output.verbose) printChecked(replayed, output)
   if (run !== undefined) printRun(run, output)

@@ -12,6 +12,7 @@ import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { lossLines } from '../../campaign/summary/allowed-lines.ts'
 import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
+import { expectedLines, proposedLines } from '../../campaign/summary/expected-lines.ts'
 
 export const AGENT = textReporter('agent', agentOf, { isData: false })
 
@@ -20,9 +21,11 @@ function agentOf(outcome: CampaignOutcome): string {
   const { trials, valid, invalid, unknown, known } = totals
   const lines = [
     `trials=${trials} valid=${valid} invalid=${invalid} unknown=${unknown} known=${known} ` +
+      (totals.expected === undefined ? '' : `expected=${totals.expected} `) +
       `baseSeed=${campaign.baseSeed}` +
       (ended === 'complete' ? '' : ` ended=${ended} planned=${planned ?? 'unlimited'}`),
     ...warningLines(outcome),
+    ...expectedLines(outcome),
     ...lossLines(totals),
     ...sideEffectLines(outcome),
     ...noteLines(outcome),
@@ -30,6 +33,7 @@ function agentOf(outcome: CampaignOutcome): string {
     ...allProblems(outcome),
     ...clusterBugLines(outcome),
     ...allFound(outcome).flatMap(failure => [`--- ${failure.workload} seed=${failure.seed}`, failureText(failure)]),
+    ...proposedLines(outcome),
     '',
   ]
   return plainText(lines.join('\n'))

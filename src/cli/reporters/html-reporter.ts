@@ -23,6 +23,7 @@ import { totalsOf } from '../../campaign/summary/totals-line.ts'
 import { textReporter } from './reporter.ts'
 import { defectLines, faultLines, workloadRows } from '../../campaign/summary/workload-table.ts'
 import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { expectedLines } from '../../campaign/summary/expected-lines.ts'
 
 export const HTML = textReporter<CampaignOutcome>('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
 
@@ -52,7 +53,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     baseSeed: outcome.campaign.baseSeed,
     build: outcome.campaign.build,
     problems: allProblems(outcome),
-    warnings: [...warningLines(outcome), ...defectLines(outcome)],
+    warnings: [...expectedLines(outcome), ...warningLines(outcome), ...defectLines(outcome)],
     rows: workloadRows(outcome),
     belowRows: [...faultLines(outcome), ...lossLines(outcome.totals)],
     sideEffects: sideEffectLines(outcome, () => []),

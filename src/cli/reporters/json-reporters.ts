@@ -10,11 +10,13 @@ import type { Reporter, ReporterDefinition, ReporterDestination } from './report
 import { listingFilesOnce, writesThatNeverRan } from '../../base/runtime/code-counts.ts'
 import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { storedKnown } from '../../stored/stored-known.ts'
+import { expectedFailuresOf } from '../../campaign/summary/expected-lines.ts'
 
 export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
 
 export function campaignJson(outcome: CampaignOutcome): object {
   const { totals, failures, wallSeconds, campaign, unknownTrials, known, planned, ended } = outcome
+  const expectedFailures = expectedFailuresOf(outcome)
   return {
     trials: totals.trials,
     planned,
@@ -23,6 +25,7 @@ export function campaignJson(outcome: CampaignOutcome): object {
     invalid: totals.invalid,
     unknown: totals.unknown,
     known: totals.known,
+    expected: totals.expected,
     virtualSeconds: totals.virtualUs / 1e6,
     wallSeconds,
     failures: failures.map(failureJson),
@@ -38,6 +41,7 @@ export function campaignJson(outcome: CampaignOutcome): object {
       command,
     })),
     knownBehaviours: known.map(storedKnown),
+    ...(expectedFailures.length > 0 && { expectedFailures }),
     sideEffects: Object.entries(outcome.workloads).flatMap(([workload, { sideEffects }]) =>
       sideEffects === undefined ? [] : [{ workload, ...sideEffects }],
     ),
@@ -84,6 +88,7 @@ function failureJson(failure: DistinctFailure): object {
     program,
     causes,
     accept,
+    entries: failure.entries,
     needs,
     when: failure.when,
     wrongClocks: failure.wrongClocks,

@@ -8,6 +8,7 @@ import { risksOf } from '../../campaign/campaign-risks.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
 import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { expectedLines } from '../../campaign/summary/expected-lines.ts'
 
 export const anomalyOf = ({ anomaly, isClusterBug }: ReportedFailure): string =>
   isClusterBug === true ? `${NOT_YOUR_CODE} ${anomaly}` : anomaly
@@ -43,6 +44,7 @@ export function campaignCases(outcome: CampaignOutcome): OutcomeCase[] {
       ...(report !== undefined && { report }),
       command,
     })),
+    ...expectedLines(outcome).map((message): OutcomeCase => ({ name: 'expected failure', status: 'skipped', message })),
     ...known.map(({ seed, workload, anomaly, source, fix, link, command }): OutcomeCase => ({
       name: `${workload} seed ${seed}`,
       status: 'skipped',

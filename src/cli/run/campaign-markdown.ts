@@ -20,6 +20,7 @@ import type { SweepTable } from '../../plan/sweep/sweep-table.ts'
 import { sweepTablesOf, sweepTexts } from '../../campaign/summary/sweep-lines.ts'
 import { seedOf } from '../../stored/seeds/portable-seed.ts'
 import { escapedTable } from '../../base/text/table.ts'
+import { expectedLines } from '../../campaign/summary/expected-lines.ts'
 
 function markdownTable(failures: readonly DistinctFailure[]): string[] {
   const rows = failures.map(failure => {
@@ -54,7 +55,7 @@ export function campaignMarkdown(outcome: CampaignOutcome, code: ExitCode): stri
     `## Kafka Trial: ${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ${totals.unknown} unknown, ` +
       `${totals.known} known${code === ExitCode.Valid ? '' : ` (exit code ${code})`}`,
     '',
-    ...warningLines(outcome).flatMap(warning => [`**${markdownText(warning)}**`, '']),
+    ...[...expectedLines(outcome), ...warningLines(outcome)].flatMap(warning => [`**${markdownText(warning)}**`, '']),
     `${timeSpan(totals.virtualUs / 1000)} of virtual time.`,
     '',
     ...[...sideEffectLines(outcome, () => []), ...noteLines(outcome)].flatMap(line => [

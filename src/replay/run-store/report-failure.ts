@@ -16,7 +16,7 @@ import type { NeededClocks } from '../../config/wrong-clocks.ts'
 import { needsOf } from '../../plan/needs.ts'
 import { explainMasks } from '../../service/hosting/secrets/explain-masks.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
-import { type ReportRequest, traceRun } from '../failure-report.ts'
+import { type ReportRequest, type TracedRun, traceRun } from '../failure-report.ts'
 import { findRegressionPoint } from '../regression-point.ts'
 import { homeOf, reproduceLines } from '../reproduce-lines.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
@@ -24,6 +24,8 @@ import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
 import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
+import { entryLine } from '../../config/expected-failure.ts'
+import { evidenceOfFailures } from '../../trial/expected/expect-failures.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
 export type SeededFailure = ShrunkFailure & { readonly origin?: SeedOrigin }
@@ -67,6 +69,8 @@ export interface ReportedFailure {
   readonly labelled?: Required<Pick<ReportedFailure, 'story' | 'why' | 'faults' | 'causes'>>
   /** The entry of `sinks` that would accept the failure. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
+  /** The entries of `expectedFailures` that would accept the failures of this run, as source code. */
+  readonly entries?: readonly string[]
   /** Absent: shrinking has not tested the settings. */
   readonly needs?: Needs
   readonly when?: FailureConditions
@@ -121,6 +125,7 @@ export async function reportFailure(
     failure: {
       ...summaryOf(failure),
       ...textsOf(model, report),
+      ...(await entriesOf(traced, workload)),
       ...(model.verdict.program && { program: model.verdict.program.name }),
       ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
     },
@@ -151,6 +156,12 @@ export function textsOf(model: ReportModel, report: string | null) {
       labelled: { story: whatHappened.map(withLine), why: whyImpossible, faults: whichFaults, causes },
     }),
   }
+}
+
+export async function entriesOf(run: TracedRun, workload: Workload): Promise<Pick<ReportedFailure, 'entries'>> {
+  // A mistake in the search for causes must not cost the user the report, whose warning tells of it.
+  const evidence = await evidenceOfFailures(run, workload).catch(() => [])
+  return evidence.length === 0 ? {} : { entries: [...new Set(evidence.map(entryLine))] }
 }
 
 /** Runs the plan once more with the trace on. Hosts have the user's labels. */

@@ -7,6 +7,7 @@ import { hostOf, parseSink, type SinkName, sinkName } from '../../base/names/sin
 import { isStreamsTopic } from '../../base/names/streams-topics.ts'
 import type { SinkDefinition } from './definition.ts'
 import type { ResolvedService } from './resolved-service.ts'
+import { expectsFailures } from '../../config/expected-failure.ts'
 
 export interface Sink extends SinkName, Required<SinkDefinition> {
   /** The key in `sinks` that names it. */
@@ -25,7 +26,7 @@ export interface KnownSinks {
   readonly topicsWithoutRole?: readonly string[]
 }
 
-type WithSinks = Pick<ResolvedService, 'sinks' | 'writes'>
+type WithSinks = Pick<ResolvedService, 'sinks' | 'writes' | 'expectedFailures'>
 
 export class Sinks {
   private readonly definition: WithSinks
@@ -35,6 +36,10 @@ export class Sinks {
   constructor(definition: WithSinks, known?: KnownSinks) {
     this.definition = definition
     this.known = known
+  }
+
+  get expectsFailures(): boolean {
+    return expectsFailures(this.definition)
   }
 
   of(sink: string): Sink {

@@ -27,6 +27,9 @@ import { compareDeadLetters, findWrongRejections, findAllowedLosses } from './ac
 import { findLateRepeat } from './ids/late-repeats.ts'
 import { findOvertaking } from './exemptions/overtaking-steps.ts'
 import type { Mutable } from '../../base/mutable.ts'
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
+import { expectsFailures } from '../../config/expected-failure.ts'
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 
 /** Returns undefined if the definition switches the default check off, so that the verdict needs no comparison. */
 export async function compareRun(
@@ -100,11 +103,23 @@ interface ComparedTrial {
   readonly sinks: Sinks
 }
 
+const mayPassWith = (anomaly: string, { allowed, expectedFailures = [] }: ResolvedService): boolean =>
+  allowed.includes(anomaly) || expectedFailures.some(entry => entry.anomaly === anomaly)
+
 function referencesFor(compared: ComparedTrial, baselineRun: RunObservation, exemptions: IdExemptions) {
   const { definition, trial, runs, baseline, sinks } = compared
   const steps = checkIds(trial, { baseline, exceptions: exemptions }, sinks)
-  const selection = selectSteps(steps, trial, sinks, definition.allowed.includes('never-handled'))
+  const selection = selectSteps(steps, trial, sinks, mayPassWith('never-handled', definition))
   return new TrialReferences(trial, runs, selection, baselineRun)
+}
+
+/** A repeat that may be an expected failure must not hide what its step has done to the other sinks. */
+function rowsLeftOut(failures: readonly UserFinding[], sinks: Sinks, mayBeExpected: boolean) {
+  const ofRepeats = failures.filter(({ anomaly }) => mayBeExpected && anomaly === 'handled-twice')
+  return {
+    reported: reportedSteps(failures.filter(one => !ofRepeats.includes(one))),
+    repeats: ofRepeats.map(serviceEvidence).map(({ id, place }) => ({ id: id!, sink: sinks.endpointOf(place!) })),
+  }
 }
 
 /** Makes the comparisons that depend on the exemptions, and leaves out those that `stateCheck` does not ask for. */
@@ -146,18 +161,18 @@ async function compareWith(
   const findings = idFindings(checkedRun)
   // The state of an unfinished run proves nothing. If a known bug explains a stall, the control run that shows this
   // makes the remaining checks.
-  if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined)
+  if ((trial.isStuck && !mayPassWith('no-progress', definition)) || trial.realTime?.unknownReason !== undefined)
     return idComparison
   // A timer that is too long to wait for may still bring these results.
   if (trial.realTime === undefined && checkedSteps.some(({ outcome }) => outcome === 'pending')) return idComparison
   // A known bug may yet excuse these findings, so the results of all other steps are still compared.
-  const reported = reportedSteps(
-    findings.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP && !allowed.includes(anomaly)),
-  )
+  const failures = findings.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP && !allowed.includes(anomaly))
+  const mayBeExpected = expectsFailures(definition)
+  const { reported, repeats } = rowsLeftOut(failures, sinks, mayBeExpected)
   const isFull = stateCheck === 'full'
   // Each further reference run of real processes would delay the report of a failure by seconds.
-  const seeksExplanations = isFull && (reported.size === 0 || trial.realTime === undefined)
-  const state = await compareState(references, sinks, definition, { seeksExplanations, reported })
+  const seeksExplanations = isFull && (reported.size === 0 || mayBeExpected || trial.realTime === undefined)
+  const state = await compareState(references, sinks, definition, { seeksExplanations, reported, repeats })
   const differs = seeksExplanations && (state.differences[0] ?? state.unknown) !== undefined
   const withLate = differs ? await withLateDeadLettersWithoutId(exemptions, references, sinks) : undefined
   if (withLate !== undefined) return compareWith(withLate, references, compared, stateCheck)

@@ -15,6 +15,7 @@ import { appliedConditions } from './accounting/applied-conditions.ts'
 import { checkCrashes } from '../../../workloads/user/operations/crashes.ts'
 import { recordedStats } from '../../../workloads/user/scripts/run-checkers.ts'
 import type { OperationsReferences } from './service-references.ts'
+import { expectsFailures } from '../../config/expected-failure.ts'
 
 const rereadsIn = (definition: ResolvedService, trial: ServiceRecord, usuallyCommits: boolean) =>
   unexplainedRereads(definition, {
@@ -91,6 +92,7 @@ function checkOperations(
       findings,
       requires,
       allowed,
+      keepsAll: expectsFailures(definition),
       written: traffic.writtenTopics,
       attribute: (finding, found) =>
         ofUser.includes(found) ? ofOwnCheck(finding, found) : attributeRefusals(finding, traffic),

@@ -40,6 +40,7 @@ import { checkProgress, isStall } from './progress/no-progress.ts'
 import { checkRecovery } from './progress/recovery.ts'
 import type { ServiceRecord } from '../record/service-record.ts'
 import type { ServiceReferences } from './service-references.ts'
+import { expectsFailures } from '../../config/expected-failure.ts'
 
 const checkWaitsAndCrashes: Check = ({ definition, trial, context, baseline }) => {
   const { findings, notes } = withoutFaults(trial, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
@@ -121,7 +122,7 @@ function attributed(checked: CheckedTrial, outcome: CheckOutcome): CheckResult {
   const attribute = clientBugAttributor(defaultCheck ? ofUser : findings, builtIn.filter(isStall), clients)
   const breaches = defaultCheck && { breachesOf: breachFinder(traffic, ofUser) }
   const options = { name, findings, requires, allowed, written: traffic.writtenTopics, attribute, ...breaches }
-  const result = checkFindings(options, context, trial.log)
+  const result = checkFindings({ ...options, keepsAll: expectsFailures(definition) }, context, trial.log)
   // The user's check may use the same names of anomalies, so a built-in finding is recognized by its evidence.
   const evidence = new Set(builtIn.map(finding => finding.evidence))
   const marked = result.findings.map(one => (evidence.has(one.evidence) ? { ...one, isBuiltIn: true as const } : one))

@@ -28,6 +28,7 @@ import { type RunOptions, runUnmasked } from '../run-plan.ts'
 import { sameAnomaly, type TrialResult } from '../trial-result.ts'
 import { trialVerdict } from '../../../checkers/verdict.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
+import { withExpectedFailures } from '../expected/expect-failures.ts'
 
 export interface AttributedRunOptions extends RunOptions {
   /** Called after each run, including runs with fixes, with the number of its events. */
@@ -49,8 +50,8 @@ interface FixedRun extends ObservedRun {
 const MAX_FIXES = 2
 
 /**
- * Runs a plan and marks bad findings that a known issue explains as `known`. Trace and observers get only the run of
- * the original plan, not the runs with fixes.
+ * Runs a plan and marks bad findings that a known issue explains as `known`, and takes out the expected failures.
+ * Trace and observers get only the run of the original plan, not the runs with fixes.
  */
 export async function runAttributed(
   plan: Plan,
@@ -59,9 +60,10 @@ export async function runAttributed(
 ): Promise<TrialResult> {
   const { trace: _trace, observers: _observers, ...withoutObservers } = options
   // Secrets are masked last, so that they cannot change what a finding is attributed to.
-  return runMasked(plan, workload, options, async given =>
+  const result = await runMasked(plan, workload, options, async given =>
     attributeRun(await runObserved(plan, workload, given), workload, withoutObservers),
   )
+  return withExpectedFailures(plan, workload, result, options)
 }
 
 /** Marks the findings of a run that has ended. `seen`: what a MechanismRecorder saw in it. */

@@ -35,6 +35,7 @@ import type { CommandWorkload } from '../../../workloads/kinds.ts'
 import type { ServiceRecord } from '../../service/record/service-record.ts'
 import type { ServiceState, ServiceTypes } from '../../service/hosting/service-state.ts'
 import type { ServiceSettings } from '../../service/references/service-settings.ts'
+import { withExpectedFailures } from '../expected/expect-failures.ts'
 
 export type RunPhase = 'starting' | 'baseline' | 'checking'
 
@@ -141,7 +142,7 @@ export async function runProcesses(workload: CommandWorkload, options: ProcessRu
     if (knownComparison === undefined) references.push(...options.references.traced)
     if (comparison !== undefined) cluster.append({ comparison })
   }
-  const result = await runMasked(plan, workload, {}, async () => {
+  const attributed = await runMasked(plan, workload, {}, async () => {
     await workload.prepare(plan.served.migratedAtMs)
     const testsCheck = options.baseline === undefined && options.isSurvey !== true
     const served = { given, observers: [...live.observers, mechanisms], beforeVerdict, testsCheck }
@@ -157,7 +158,7 @@ export async function runProcesses(workload: CommandWorkload, options: ProcessRu
   return {
     ...state,
     plan,
-    result,
+    result: await withExpectedFailures(plan, workload, attributed),
     references,
     instances: options.instances,
     input:

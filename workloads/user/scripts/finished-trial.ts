@@ -169,6 +169,8 @@ export interface CheckFindingsOptions {
   readonly requires: readonly GuaranteeId[]
   /** Anomalies that the workload accepts, whatever their cause. */
   readonly allowed: readonly string[]
+  /** True if findings may be expected failures. Any of the others may then be the one that fails the trial. */
+  readonly keepsAll?: boolean
   /** Topics that the user's clients have written. */
   readonly written: ReadonlySet<string>
   /** For findings of which more is known than the offsets of their records: the breach that harmed each record. */
@@ -204,7 +206,7 @@ export function checkFindings(
       `${finding.contradiction} The cause is not in your code: ` + `${text}, which these settings permit.`
     return { finding: { ...finding, status: 'allowed', guarantee, contradiction }, cause }
   })
-  return resultOf(name, checked)
+  return resultOf(name, checked, options.keepsAll ? Infinity : KEPT_INSTANCES)
 }
 
 interface CheckedFinding {
@@ -231,7 +233,7 @@ export function findingOf(checker: string, found: ExplainedFinding): Finding {
 }
 
 /** Keeps some findings of each anomaly and status, so that many harmless ones cannot hide a bad one. */
-function resultOf(checker: string, checked: readonly CheckedFinding[]): CheckResult {
+function resultOf(checker: string, checked: readonly CheckedFinding[], most: number): CheckResult {
   const counts: { [anomaly: string]: number } = {}
   const bad: { [anomaly: string]: number } = {}
   const kept = new Map<string, number>()
@@ -247,7 +249,7 @@ function resultOf(checker: string, checked: readonly CheckedFinding[]): CheckRes
     if (status === 'bad') bad[anomaly] = (bad[anomaly] ?? 0) + 1
     const kind = `${status} ${anomaly}`
     kept.set(kind, (kept.get(kind) ?? 0) + 1)
-    if (kept.get(kind)! <= KEPT_INSTANCES) findings.push(finding)
+    if (kept.get(kind)! <= most) findings.push(finding)
   }
   return withVerdict({ checker, findings, counts, bad, ...coded('cause-unknown', reason) })
 }

@@ -25,6 +25,7 @@ import { withClients } from './user-history.ts'
 import type { ExternalDatabase } from '../../clients/databases/external-database.ts'
 import type { SqlDatabase } from '../../clients/databases/sql-database.ts'
 import { invariant } from '../../../src/base/assert.ts'
+import type { ExpectedFailure } from '../../../src/config/expected-failure.ts'
 
 interface UserVerdict extends CheckersVerdict {
   /**
@@ -105,12 +106,13 @@ interface CheckDefinition {
   readonly check?: UserCheck
   readonly narrowCheck?: boolean
   readonly allowed?: readonly string[]
+  readonly expectedFailures?: readonly ExpectedFailure[]
   readonly generator?: unknown
 }
 
 /** @param testsCheck a check that passes then gets damaged copies of what it has read */
 export async function runUserCheck(
-  { name, check, narrowCheck, allowed = [], generator }: CheckDefinition,
+  { name, check, narrowCheck, allowed = [], expectedFailures = [], generator }: CheckDefinition,
   record: UserRecord,
   data: LiveData & ServiceData,
   testsCheck = false,
@@ -126,7 +128,11 @@ export async function runUserCheck(
   }
   const hasSeenDatabase = queries.size > 0 || consulted.has(EVERY_TABLE) || consulted.has(EVERY_HOST)
   const isOfLog = consulted.has(EVERY_TOPIC) && !hasSeenDatabase
-  const isFailure = ({ anomaly }: UserFinding): boolean => !allowed.includes(anomaly)
+  // A check whose findings may be expected is tested too. It must report something else for a damaged copy.
+  const expected = new Set(
+    found.flatMap(({ anomaly, title }) => (expectedFailures.some(one => one.anomaly === anomaly) ? title : [])),
+  )
+  const isFailure = ({ anomaly, title }: UserFinding): boolean => !allowed.includes(anomaly) && !expected.has(title)
   const call = (reader: TrialReader) => check(judgedTrial(record, data, reader).trial)
   const tested = reads &&
     !found.some(isFailure) && {

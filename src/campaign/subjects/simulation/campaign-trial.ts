@@ -107,7 +107,7 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
   const withLength = (summary: TrialSummary): TrialSummary => ({
     ...summary,
     ...stages.placeInSchedule,
-    ...(stages.damageMarks && { marks: { ...summary.marks, ...stages.damageMarks } }),
+    marks: { ...summary.marks, ...stages.damageMarks, ...stages.expectedMarks },
   })
   try {
     if (options.kafka === undefined) return withLength(summaryOfOutcome(await runScheduledTrial(stages), context))

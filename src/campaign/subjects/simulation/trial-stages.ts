@@ -42,6 +42,7 @@ import { hasSweep } from './sweep-trials.ts'
 import { type CheckedRun, type InvalidOutcome, type TrialRun, type TrialContext } from './trial-context.ts'
 import { followUpFields, outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 import { isService } from '../../../config/workload-kind.ts'
+import { isExpectedMark } from '../../../trial/expected/expected-marks.ts'
 
 export class TrialStages {
   readonly context: TrialContext
@@ -50,6 +51,8 @@ export class TrialStages {
     {}
   /** From the run that has tested the user's check, which need not be the one that represents the trial. */
   damageMarks: MarkCounts | undefined = undefined
+  /** The expected failures that any run of the trial has had. */
+  readonly expectedMarks: MarkCounts = {}
   private testsCheck = false
   private readonly checkOptions: CheckPlanOptions
   /** The time at which the latest run began. */
@@ -95,6 +98,7 @@ export class TrialStages {
     const { marks } = executed.result
     for (const name of [REJECTED_DAMAGE, ACCEPTED_DAMAGE])
       if (name in marks) this.damageMarks = { [name]: marks[name]! }
+    for (const name of Object.keys(marks).filter(isExpectedMark)) this.expectedMarks[name] ||= marks[name]!
     return executed
   }
 

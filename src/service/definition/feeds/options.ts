@@ -8,6 +8,7 @@ import { optionsOf } from '../../hosting/registry/topic-schemas.ts'
 import type { RequestDefinition } from '../../hosting/requests/definition.ts'
 import type { FedTopicDefinition } from './definition.ts'
 import { type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exemptions.ts'
+import type { ExpectedFailure } from '../../../config/expected-failure.ts'
 
 export type { BrokenKind }
 
@@ -62,6 +63,11 @@ export interface FeedOptions {
    * @example { waitMs: 10_000, crashes: 0, deadLetters: 0 }
    */
   readonly limits?: ServiceLimits
+  /**
+   * Failures that you accept for now. Each is listed, and does not change the exit code. A failure prints its entry.
+   * @default []
+   */
+  readonly expectedFailures?: readonly ExpectedFailure[]
 }
 
 export interface WithFeeds extends FeedOptions {

@@ -189,6 +189,7 @@ function serviceMembers(
     },
     checkers: ['kafka-log'],
     allowed: definition.allowed,
+    expectedFailures: definition.expectedFailures ?? [],
     timeZone: programs[0]?.definition.env?.['TZ'] ?? DEFAULT_TIME_ZONE,
     serviceDefinition: definition,
     userCode: { folder, hosts, firstId: FIRST_ID },

@@ -14,7 +14,7 @@ import type { SinkComparer } from './sink-comparer.ts'
 import { evidenceOf, shortTopicsEvidence } from './state-evidence.ts'
 import { type ComparedRuns, unknownText, whyUncertain } from './state-uncertainty.ts'
 
-/** At most this many differences are reported for one sink. */
+/** At most this many differences are reported for one sink, unless expected failures could hide the rest. */
 const MAX_REPORTED = 20
 
 interface DifferingSink {
@@ -55,7 +55,7 @@ export function classifyDifferences(
       for (const { id } of granted.steps) excusedSteps.set(id, granted.exemption)
       return false
     })
-    for (const difference of unexcused.slice(0, MAX_REPORTED)) {
+    for (const difference of unexcused.slice(0, runs.sinks.expectsFailures ? Infinity : MAX_REPORTED)) {
       const evidence = evidenceOf(sink, difference, behaviour, runs)
       const batchCode = mayBeBatched?.(difference) ? 'batch-unknown' : undefined
       const failedStepCode = hasDoubtfulExplanation ? 'indeterminate-step' : undefined

@@ -33,12 +33,15 @@ import type { CheckedStep } from '../ids/check-ids.ts'
 import { combineGuesses } from './combine-guesses.ts'
 import { missingWriters, plausibilityOf } from './known-writers.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
+import { expectsFailures } from '../../../config/expected-failure.ts'
 
 interface ComparisonOptions {
   /** If false, differences are reported without the search for a harmless explanation. */
   readonly seeksExplanations: boolean
   /** The steps that the id check has reported. Their rows are left out, and other differences may follow from them. */
   readonly reported?: ReadonlySet<number>
+  /** The sink of each repeat that the id check has reported. If the step is not in `reported`, only this row is left out. */
+  readonly repeats?: readonly { readonly id: number; readonly sink: string }[]
   /** If false, a loss is reported even if the definition allows it. */
   readonly acceptsLoss?: boolean
 }
@@ -72,6 +75,7 @@ class StateComparison implements ComparedState {
   readonly sinks: Sinks
   readonly allowed: readonly string[]
   private readonly acceptsLoss: boolean
+  private readonly repeats: NonNullable<ComparisonOptions['repeats']>
   readonly hasFindings: boolean
   hasAllowedLoss = false
   readonly comparer: SinkComparer
@@ -89,16 +93,18 @@ class StateComparison implements ComparedState {
   constructor(
     references: TrialReferences,
     sinks: Sinks,
-    { allowed }: ResolvedService,
+    definition: ResolvedService,
     runs: { readonly baseline: RunObservation; readonly first: RunObservation },
-    { acceptsLoss = true, reported = new Set() }: ComparisonOptions,
+    { acceptsLoss = true, reported = new Set(), repeats = [] }: ComparisonOptions,
   ) {
+    const { allowed } = definition
     const { trial, selection } = references
     this.references = references
     this.sinks = sinks
     this.allowed = allowed
     this.acceptsLoss = acceptsLoss
-    this.hasFindings = reported.size > 0
+    this.repeats = repeats
+    this.hasFindings = reported.size > 0 && !expectsFailures(definition)
     this.comparer = new SinkComparer(sinks, trial, runs.baseline, allowed)
     this.baseline = runs.baseline
     this.excusedIds = new Set([
@@ -359,7 +365,7 @@ class StateComparison implements ComparedState {
       if (
         isOwnRow &&
         [...rowsOf(difference), ...(difference.keyHolders ?? [])].some(({ ids }) =>
-          ids.some(id => this.excusedIds.has(id)),
+          ids.some(id => this.excusedIds.has(id) || this.repeats.some(one => one.id === id && one.sink === sink)),
         )
       )
         return false

@@ -5,21 +5,21 @@ import {
   type ControlRun,
   hasCommitted,
   subscribedTopics,
-} from '../../reports/causes/controls.ts'
-import type { Workload } from '../../workloads/contract.ts'
-import { inVariant } from '../../workloads/in-variant.ts'
-import { TrialError } from '../base/trial-error.ts'
-import { inputGroups, isInputOperation } from '../config/input.ts'
-import type { Fault } from '../nemesis/fault.ts'
-import { applyConditions } from '../plan/conditions/apply-conditions.ts'
-import type { Plan } from '../plan/plan.ts'
-import type { RecordedWrite } from '../../reports/story/service/recorded-writes.ts'
-import { ColumnarTrace } from '../simulator/trace/columnar-trace.ts'
-import { runTrial } from '../trial/run-plan.ts'
-import { baselinePlan } from '../trial/users/control-runs.ts'
-import { sentInputs } from './counterexample.ts'
+} from '../../../reports/causes/controls.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { inVariant } from '../../../workloads/in-variant.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { inputGroups, isInputOperation } from '../../config/input.ts'
+import type { Fault } from '../../nemesis/fault.ts'
+import { applyConditions } from '../../plan/conditions/apply-conditions.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { RecordedWrite } from '../../../reports/story/service/recorded-writes.ts'
+import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
+import { runTrial } from '../run-plan.ts'
+import { baselinePlan } from '../users/control-runs.ts'
+import { sentInputs } from './sent-inputs.ts'
 import { logOf } from './explain-finding.ts'
-import { asService, asUserWorkload } from '../../workloads/kinds.ts'
+import { asService, asUserWorkload } from '../../../workloads/kinds.ts'
 
 /** Each stuck partition may ask for its own runs. */
 const MAX_RUNS = 4

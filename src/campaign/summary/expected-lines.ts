@@ -1,0 +1,54 @@
+/** Tells which entries of `expectedFailures` a campaign has met, which it has not, and which have expired. */
+import { count } from '../../base/text/words.ts'
+import { entryName, hasExpired } from '../../config/expected-failure.ts'
+import { entriesIn, today } from '../../trial/expected/expected-marks.ts'
+import type { CampaignOutcome } from '../campaign-outcome.ts'
+import { DEFAULT_TRIALS } from '../subjects/simulation/campaign-length.ts'
+
+type Workloads = Pick<CampaignOutcome, 'workloads'>
+
+/** Each entry, with the number of trials that have met it. Those of a `command` count their runs. */
+export const expectedFailuresOf = ({ workloads }: Workloads) =>
+  Object.entries(workloads).flatMap(([workload, { marks }]) =>
+    entriesIn(marks).map(entry => ({ workload, ...entry, hasExpired: hasExpired(entry, today()) })),
+  )
+
+export const expectedLines = (outcome: Workloads): readonly string[] =>
+  expectedFailuresOf(outcome).flatMap(({ workload, times, reason, expires, ...entry }) =>
+    times === 0
+      ? []
+      : `${workload} failed as expected with ${entryName(entry)}, ${count(times, 'time')}` +
+        `${expires === undefined ? '' : `, accepted until ${expires}`}: ${reason}`,
+  )
+
+export const expiredLines = (outcome: Workloads): readonly string[] =>
+  expectedFailuresOf(outcome).flatMap(entry =>
+    entry.hasExpired
+      ? `the expected failure ${entryName(entry)} of ${entry.workload} expired after ${entry.expires}: ` +
+        'fix it and remove its entry, or change `expires`'
+      : [],
+  )
+
+/** A shard or a short campaign may just have missed a failure. */
+export function unmetLines(outcome: CampaignOutcome): readonly string[] {
+  const { campaign, ended, workloads, passes = [] } = outcome
+  if (campaign.shard !== null || ended !== 'complete') return []
+  const isWhole = (name: string): boolean =>
+    campaign.schedules !== undefined ||
+    workloads[name]!.trials >= DEFAULT_TRIALS ||
+    passes.some(({ workload, isComplete }) => workload === name && isComplete)
+  return expectedFailuresOf(outcome).flatMap(entry =>
+    entry.times === 0 && !entry.hasExpired && isWhole(entry.workload)
+      ? `warning: no trial of ${entry.workload} had the expected failure ${entryName(entry)}: ` +
+        'if it is fixed, remove its entry'
+      : [],
+  )
+}
+
+/** The entries that would accept the failures of the campaign, to be pasted into the definitions. */
+export const proposedLines = ({ workloads, failures }: CampaignOutcome): readonly string[] =>
+  Object.keys(workloads).flatMap(name => {
+    const lines = new Set(failures.flatMap(({ workload, entries = [] }) => (workload === name ? entries : [])))
+    const heading = `to accept this for now, add to \`expectedFailures\` of ${name}, with your reason:`
+    return lines.size === 0 ? [] : [heading, ...[...lines].map(line => `  ${line},`)]
+  })
