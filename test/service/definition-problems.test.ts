@@ -34,12 +34,18 @@ describe('a name in braces', () => {
     expect(problemOf(given)).toContain(`has the unknown placeholder ${name} in `)
   })
 
+  it('is refused in an entry if only a command gets it replaced', () => {
+    expect(problemOf({ env: { PGHOST: '{postgres.host}' } })).toContain('which only a `command` gets replaced')
+  })
+
   it.each([
     '{kafka.host}:{kafka.port}',
     '{task}',
     'http://{host}/{id}?by={sort}',
     '${KAFAK}',
     'app-{instanceId}',
+    '{rides}',
+    '%X{kafka.topic}',
     'const {Kafka} = k',
   ])('stays in %s', value => expect(problemOf({ ...command, env: { VALUE: value } })).toBe('none'))
 })

@@ -15,16 +15,17 @@ const OF_SIMULATION = ['kafka', 'postgres', 'registry', ...STORE_NAMES]
 /** One letter in so many may differ. Within a longer text, braces are more likely to mean something else. */
 const LETTERS_PER_EDIT = { whole: 3, within: 5 }
 
-const lettersOf = (name: string): string => [...name].sort().join('')
+const withSwaps = (name: string): readonly string[] =>
+  [...name].slice(1).map((letter, at) => name.slice(0, at) + letter + name[at] + name.slice(at + 2))
 
 function isNearMiss(given: string, known: string, isWhole: boolean): boolean {
   const name = given.toLowerCase()
   // Code in a command may have `const {Kafka} =`.
   if (name === known) return isWhole
-  const edits = distance(name, known)
-  const hasSwap = edits === 2 && lettersOf(name) === lettersOf(known)
   const allowed = Math.floor(known.length / LETTERS_PER_EDIT[isWhole ? 'whole' : 'within'])
-  return hasSwap || edits <= allowed || name.startsWith(`${known}.`)
+  return (
+    withSwaps(known).includes(name) || distance(name, known) <= allowed || (isWhole && name.startsWith(`${known}.`))
+  )
 }
 
 /** @param place names the program, unless it is the first */
@@ -33,6 +34,11 @@ export function checkPlaceholders(program: ProgramDefinition, place: string, ref
   const all = placeholderNames()
   const check = (field: string, text: string, meant: readonly string[]): void => {
     for (const [found, name] of text.matchAll(IN_BRACES)) {
+      if (found === text && all.includes(name!) && !meant.includes(name!))
+        refuse(
+          `has ${found} in \`${field}\`${place}, which only a \`command\` gets replaced`,
+          `write the value itself, or one of ${meant.map(known => `{${known}}`).join(', ')}`,
+        )
       const near = all.includes(name!) ? [] : meant.filter(known => isNearMiss(name!, known, found === text))
       if (near.length > 0)
         refuse(
