@@ -149,6 +149,22 @@ it("leaves a local URL to the service's own server", LONG, async () => {
   expect([code, stdout]).toEqual([0, expect.stringContaining('host pay.example')])
 })
 
+it('passes no service whose own server a stub has stood in for', LONG, async () => {
+  const server = `const warmUp = fetch(process.env.PAYMENTS_URL).catch(() => {})
+    warmUp.then(() => require('node:http').createServer((_, response) => response.end()).listen(8081))`
+  const run = (env: string) => {
+    const files = charges(
+      "'http://pay.example'",
+      `entry: './main.js', envFile: '.env.example', env: { ${env} }`,
+      server,
+    )
+    return trial(installed(files), ...ONE_TRIAL, '--scenario', 'no fault')
+  }
+  const { code, stdout, stderr } = await run('')
+  expect([code, stdout + stderr]).toEqual([2, expect.stringContaining("add `PORT: '8081'`")])
+  expect(await run("PORT: '8081'")).toMatchObject({ code: 0 })
+})
+
 it('lets no stub take the place of another program of the trial', LONG, async () => {
   const fields = "entry: './main.js', envFile: '.env.example', services: { payments: { entry: './payments.js' } }"
   const payments = "require('node:http').createServer((_, response) => response.end()).listen(8081)"

@@ -8,12 +8,25 @@ import type { Address } from './runtime.ts'
 
 export class ServiceConnections {
   /** For each port, the first program that has listened there. */
-  readonly listeners = new Map<number, string>()
+  private readonly listeners = new Map<number, string>()
+  private readonly stubbed = new Set<number>()
   /** An entry becomes null once a connection to its address has been accepted. */
   private readonly attempts = new Map<string, (Address & { readonly program: string }) | null>()
 
-  listens(program: string, port: number): void {
+  /** Lets a stub respond at this port of `localhost`, unless it would take the place of a program under test. */
+  stubs(port: number): boolean {
+    if (this.listeners.has(port)) return false
+    this.stubbed.add(port)
+    return true
+  }
+
+  /** @returns why the run proves nothing, if a stub has accepted a call that would really have been refused */
+  listens(program: string, port: number): string | undefined {
     if (!this.listeners.has(port)) this.listeners.set(port, program)
+    return this.stubbed.has(port)
+      ? `the trial responded at localhost:${port} as an outside host, before ${program} listened at that port. ` +
+          `If ${program} calls itself, add \`PORT: '${port}'\` to its \`env\`. Other programs must call ${program}:${port}`
+      : undefined
   }
 
   connected(program: string, { host: name, port }: Address, isRefused: boolean): void {

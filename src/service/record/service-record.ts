@@ -125,7 +125,7 @@ export interface FinalState {
 
 /** What the processes have logged, and how they have ended. */
 export interface ActivityRecord {
-  /** The first refused call of a native add-on. From then on, the run differs from what would really happen. */
+  /** Why the run differs from what would really happen, such as the first refused call of a native add-on. */
   readonly refusal: string | undefined
   /** The first request in an API version that the cluster does not serve. The client may only have been probing. */
   readonly unsupported: string | undefined

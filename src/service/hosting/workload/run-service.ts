@@ -120,8 +120,7 @@ function routing(
   const { connections } = runState.activity
   const brokers = spec.config.bootstrapServers ?? []
   const ofVariables = localApiPorts(environment)
-  // A stub must not take the place of a program under test.
-  const isLocalApi = (port: number): boolean => ofVariables.has(port) && !connections.listeners.has(port)
+  const isLocalApi = (port: number): boolean => ofVariables.has(port) && connections.stubs(port)
   const places = { node: env.node, programs: hosts, brokers, stores, isLocalApi }
   // Only a fault makes the brokers and databases of the trial refuse a connection.
   const servers = [...brokers, POSTGRES.host, ...stores]
@@ -132,7 +131,10 @@ function routing(
       if (target !== undefined && servers.includes(target.host)) ofServers.add(`${name}:${port}`)
       return target
     },
-    binds: port => connections.listens(program, port),
+    binds(port) {
+      const problem = connections.listens(program, port)
+      runState.activity.refusal ??= problem
+    },
     connected(host, port, isRefused) {
       if (!ofServers.has(`${host}:${port}`)) connections.connected(program, { host, port }, isRefused)
     },
