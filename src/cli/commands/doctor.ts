@@ -1,4 +1,4 @@
-/** `trial doctor [service...]`: runs each service once without faults, and says how far it gets. */
+/** `trial doctor [service...]`: runs each service without faults, and says how far it gets. */
 import type { Command } from 'commander'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'

@@ -87,7 +87,7 @@ export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFil
       if (mayHoldState) digests.push(digestOf(name, sink, bytes))
     } else if (bytes === undefined) {
       problem ??= `${sink} is a result, but was not compared: ${fits ? 'it cannot be read' : LIMITS}`
-    } else if (!hasIds && bytes.includes(0)) {
+    } else if (!hasIds && isBinary(bytes)) {
       problem ??=
         `${sink} is a result, but is binary, so other bytes may hold the same data. ` +
         `${KEEP_READABLE}, or give it the role \`bookkeeping\`, which leaves it unchecked`
@@ -141,6 +141,9 @@ function namedFiles(places: FilePlaces, { sinks, hide, beforeInput, beforeStop }
     .map(named)
     .sort((a, b) => a.rank - b.rank || (a.name < b.name ? -1 : 1))
 }
+
+/** A text in another encoding than UTF-8 is not. */
+const isBinary = (bytes: Buffer): boolean => !isText(Buffer.from(bytes.toString('latin1')))
 
 const isResultFile = (sink: string, sinks: FileReading['sinks']): boolean =>
   parseSink(sink).kind === 'file' && sinks[sink]!.role !== 'bookkeeping'

@@ -45,7 +45,9 @@ export function deadLettered(steps: readonly LocatedStep[], run: RunObservation)
       ? `the records of ${source} reach ${sink}, so the service seems to reject them. ` +
         `${unlessRefused} \`feeds[].value\` to a payload that it accepts`
       : `${counted}. ${deadLetterAdvice(first, own)}`
-    const text = ofConnection === undefined ? ofInput : `${counted}, and ${ofConnection}`
+    // The refused connection may be unrelated, unless no record gets through.
+    const otherwise = isAll ? '' : `. If the dead letters have another cause: ${deadLetterAdvice(first, own)}`
+    const text = ofConnection === undefined ? ofInput : `${counted}, and ${ofConnection}${otherwise}`
     const isOfSamples = !isAll && ofConnection === undefined && first.sample !== undefined && first.record !== undefined
     const declaration = isOfSamples && { acceptInFeed: deadLetteredLine(first, own), topic: source }
     return { code: 'dead-lettered', sink, text, ...(declaration && { declaration }) }
