@@ -2,6 +2,9 @@
  * Finds the columns that hold how long a call or a statement took. Such a number may be equal in all runs without
  * faults, because their calls take equally long, and yet follows any latency. A run with slightly slower calls shows it.
  */
+import { groupBy } from '../../../base/group-by.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
@@ -10,7 +13,13 @@ import type { SinkComparer } from './sink-comparer.ts'
 const growthsOf = (difference: RowDifference): readonly number[] =>
   changedValues(difference).map(({ expected, actual }) => Number(actual ?? NaN) - Number(expected ?? NaN))
 
-/** Teaches the comparer those columns, unless the slower calls change anything else in their sink. */
+const countChanges = ({ writes }: RunObservation, sink: string): number =>
+  writes.filter(write => write.hasChanged && isSameSink(write.sink, sink)).length
+
+/**
+ * Teaches the comparer those columns, unless the slower calls change anything else in their sink. A race that they set
+ * off raises a number too, but only in some rows, or by a further write.
+ */
 export async function learnDurations(suspects: readonly string[], references: TrialReferences, comparer: SinkComparer) {
   const { trial, runs } = references
   for (const sink of suspects) {
@@ -21,6 +30,13 @@ export async function learnDurations(suspects: readonly string[], references: Tr
     if (slower === undefined || isFailedRun(slower)) return
     const changes = comparer.differences(sink, baseline, slower)
     const haveGrown = changes.every(one => one.kind === 'changed' && growthsOf(one).every(growth => growth > 0))
-    if (changes.length > 0 && haveGrown) comparer.learnDurations(sink, baseline, slower)
+    if (changes.length === 0 || !haveGrown || countChanges(slower, sink) !== countChanges(baseline, sink)) continue
+    const valuesIn = (run: RunObservation, column: string) =>
+      comparer.rowsOf(run, sink).flatMap(({ cells }) => cells.get(column) ?? [])
+    const areDurations = [...groupBy(changes.flatMap(changedValues), ({ column }) => column)].every(
+      ([column, grown]) =>
+        grown.length === valuesIn(baseline, column).length && valuesIn(trial, column).every(one => Number(one) >= 0),
+    )
+    if (areDurations) comparer.learnDurations(sink, baseline, slower)
   }
 }

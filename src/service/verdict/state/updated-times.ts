@@ -4,6 +4,8 @@
  * For example, a service runs `INSERT ... ON CONFLICT (id) DO UPDATE SET updated_at = now()` for each order.
  * 1. Order 7 is delivered twice, so its row has an `updated_at`. That is no wrong state.
  * 2. After an error, another statement sets `cancelled_at` of order 8. That is one, because it repeats nothing.
+ * 3. After an error, a `save` of all columns runs again for order 9, now with a `cancelled_at`. That is one too: the
+ *    order came once, and the time is a value that the service has passed.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/names/sink-name.ts'
@@ -20,6 +22,8 @@ export interface UpdatedRow {
   readonly columns: readonly string[]
 }
 
+const CLOCK_OF_DATABASE = /\b(?:now|current_timestamp|localtimestamp|clock_timestamp|statement_timestamp)\b/
+
 type Runs = readonly [reference: RunObservation, trial: RunObservation]
 
 /** @param rows those of the two runs, with all their columns */
@@ -30,16 +34,23 @@ export function updatedRows(sink: string, model: SinkModel, runs: Runs, rows: Ro
   const { clocks } = runs[1]
   if (clocks === undefined || !actual.some(({ overwrites }) => overwrites)) return []
   const clock = new ClockTimes(...clocks)
-  const known = new Set(usual.map(({ statement }) => statement))
-  const ofOtherStatements = new Set(actual.flatMap(one => (known.has(one.statement) ? [] : one.statement!.split(' '))))
+  const redelivered = runs[1].steps.flatMap(({ id, deliveries }) => (deliveries.length > 1 ? id : []))
+  const isSetByRepeat = (row: StateRow, column: string): boolean => {
+    const name = column.split(/[.[]/)[0]!.toLowerCase()
+    // A statement without an id may have written any row.
+    const statementsIn = (writes: readonly SinkWrite[]) =>
+      writes.flatMap(write => (write.ids.size === 0 || mayBeOf(row, write) ? write.statement! : []))
+    const known = statementsIn(usual)
+    const naming = statementsIn(actual).filter(words => words.split(' ').includes(name))
+    const isRedelivered = redelivered.some(id => row.ids.length === 0 || row.ids.includes(id))
+    return naming.every(words => known.includes(words) && (isRedelivered || CLOCK_OF_DATABASE.test(words)))
+  }
   const bySource = new Map(rows[1].map(row => [row.source, row]))
   const found = rowDifferences(comparedRows(model, rows[0]), comparedRows(model, rows[1])).flatMap(difference => {
     const row = difference.actual && bySource.get(difference.actual.source)
     const values = changedValues(difference)
     const isUpdatedTime = ({ column, expected }: (typeof values)[number]): boolean =>
-      expected === null &&
-      clock.isNow(clock.read(row!.cells.get(column) ?? '')) &&
-      !ofOtherStatements.has(column.split(/[.[]/)[0]!.toLowerCase())
+      expected === null && clock.isNow(clock.read(row!.cells.get(column) ?? '')) && isSetByRepeat(row!, column)
     return row && values.length > 0 && values.every(isUpdatedTime)
       ? { row, columns: values.map(({ column }) => column) }
       : []
@@ -50,10 +61,11 @@ export function updatedRows(sink: string, model: SinkModel, runs: Runs, rows: Ro
   )
 }
 
+const mayBeOf = (row: StateRow, { ids }: SinkWrite): boolean => row.ids.length === 0 || row.ids.some(id => ids.has(id))
+
 /** How many more times the trial has run the statements with which the reference run writes the row. */
 function countRepeats(row: StateRow, usual: readonly SinkWrite[], actual: readonly SinkWrite[]): number {
-  const mayWriteRow = ({ ids, overwrites }: SinkWrite) =>
-    overwrites && (row.ids.length === 0 || row.ids.some(id => ids.has(id)))
+  const mayWriteRow = (write: SinkWrite) => write.overwrites && mayBeOf(row, write)
   const [before, after] = [usual, actual].map(all => groupBy(all.filter(mayWriteRow), ({ statement }) => statement))
   return [...before!].reduce(
     (sum, [text, { length }]) => sum + Math.max(0, (after!.get(text)?.length ?? 0) - length),

@@ -25,3 +25,22 @@ it.each<[string, Parameters<typeof storing>[0]]>([
 ])('fails a service whose slower calls %s', async (_, row) => {
   expect(await outcomeOf({ whenSlower: 'slow', handle: storing(row) }, SLOW)).toBe('wrong-state')
 })
+
+it('fails a service whose slower calls raise the amount of only some records', async () => {
+  const handle: Handler = ({ id, n, fault }, world) =>
+    world.put('bills', { key: id, cents: fault === 'wrong' || (fault === 'slow' && n === 3) ? 10 : 5 })
+  expect(await outcomeOf({ whenSlower: 'slow', handle }, [...upTo(5), [5, 'wrong']])).toBe('wrong-state')
+})
+
+it('fails a service that adds again when calls are slower', async () => {
+  const handle: Handler = ({ id, fault }, world) => {
+    world.put('bills', { key: id, cents: 5 })
+    if (fault !== undefined) world.put('bills', { key: id, cents: 10 })
+  }
+  expect(await outcomeOf({ whenSlower: 'slow', handle }, SLOW)).not.toBe('valid')
+})
+
+it('fails a negative duration', async () => {
+  const handle = storing((isSlow, isWrong) => ({ took: isWrong ? -3_600_000 : isSlow ? 11 : 6 }))
+  expect(await outcomeOf({ whenSlower: 'slow', handle }, [...upTo(5), [5, 'wrong']])).toBe('wrong-state')
+})

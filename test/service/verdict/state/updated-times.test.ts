@@ -57,6 +57,26 @@ describe.each([
   })
 })
 
+it('does not excuse a time that a statement sets which only other rows get without faults', async () => {
+  const handle: Model['handle'] = ({ id, n, fault }, world) => {
+    world.upsert('bills', { key: id, cents: 5 }, UPSERT)
+    if (n === 1 || fault === 'error') world.upsert('bills', { key: id, cancelled_at: timeIn(world) }, CANCEL)
+  }
+  expect(await worstReportOf([{ handle }, [...upTo(6), [4, 'error'], 4]])).toBe('wrong-state')
+})
+
+it.each([
+  ['cancelled_at', 'excluded.cancelled_at', 'wrong-state'],
+  ['updated_at', 'now()', 'valid'],
+])('a second statement for one delivery that sets %s = %s is %s', async (column, value, expected) => {
+  const save = `INSERT INTO bills (key) VALUES ($1) ON CONFLICT (key) DO UPDATE SET ${column} = ${value}`
+  const handle: Model['handle'] = ({ id, fault }, world) => {
+    world.upsert('bills', { key: id, cents: 5 }, save)
+    if (fault === 'error') world.upsert('bills', { key: id, [column]: timeIn(world) }, save)
+  }
+  expect((await verdictOf({ handle }, [...upTo(5), [5, 'error']])).outcome).toBe(expected)
+})
+
 it('takes a statement for the same one with other values and more rows', () => {
   const wordsOf = (values: string) => classifyStatement(UPSERT.replace('($1)', values), 'postgres').words
   expect(wordsOf("($1), ($2), ('x')")).toBe(wordsOf('(7)'))
