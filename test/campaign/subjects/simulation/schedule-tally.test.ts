@@ -44,7 +44,7 @@ it.each([
   ['the whole schedule', 10, 100, true, null, 0],
 ])('warns as needed after %s', (_, ran, trials, isComplete, shard, expected) => {
   const passes = [{ ...sweepOf(upTo(ran)), isComplete, workload: 'orders' }]
-  const outcome = { passes, workloads: { orders: { invalid: 0 } }, totals: { trials }, campaign: { shard } }
+  const outcome = { passes, workloads: { orders: { invalid: 0, marks: {} } }, totals: { trials }, campaign: { shard } }
   expect(warningLines({ ...outcome, ended: 'complete' } as unknown as CampaignOutcome)).toHaveLength(expected)
 })
 
