@@ -77,7 +77,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     feature: 'source code',
     runtime: 'entry',
     text: 'the trial loads the modules, so reports have lines of your source',
-    instead: 'the trial sees only network messages',
+    instead: 'the trial sees network messages, and no source lines',
     fields: {
       args: 'put the arguments into `command`',
       preload: "put it into `command`: ['node', '--require', 'dotenv/config', 'main.js']",
@@ -90,8 +90,10 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     feature: 'files',
     runtime: 'entry',
     text: 'files are simulated, and lose unsynced writes in a power failure',
-    instead: 'writes to files are thrown away, and not checked',
-    fields: { sqlite: 'the files of a real process are not seen; use `postgres`, or check the topics that it writes' },
+    instead: 'files are compared at the end of a run, and then thrown away',
+    fields: {
+      sqlite: 'the SQLite files of a real process are not read; use `postgres`, or check the topics that it writes',
+    },
   },
   {
     id: 'real-processes',

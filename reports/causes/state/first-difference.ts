@@ -1,6 +1,7 @@
 /** Detects the causes that the first difference from the reference run shows. That run has the same input and no faults. */
 import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { stateEvidenceOf } from '../../../checkers/evidence/evidence.ts'
+import { parseSink } from '../../../src/base/names/sink-name.ts'
 import { type FirstDifference, isIdenticalRepeat } from '../../story/service/first-difference.ts'
 import { setsActualValue, touchesSink } from '../../story/service/row-match.ts'
 import { verbOf } from '../../story/service/service-queries.ts'
@@ -14,6 +15,8 @@ export const repeatedWrite: Detector = context => {
   if (difference?.kind !== 'surplus' || state?.difference !== 'changed') return []
   const { input, write, counterpart: first, delivery } = difference
   if (first === undefined || delivery?.previousDelivery === undefined || first.deliveries.includes(delivery)) return []
+  // A trigger or another program may carry a write into another table, but no repeated request explains a file.
+  if (parseSink(state.place).kind === 'file' && !touchesSink(write, state.place)) return []
   // Repeating an assignment restores an old value. It does not apply a change twice.
   if (isIdenticalRepeat(difference) && touchesSink(write, state.place) && setsActualValue(write, state)) return []
   // The service computed a new write after reading the effect of another of its writes, so this is not a repeat.

@@ -83,8 +83,8 @@ function unreadableText(files: readonly string[], sinks: Sinks): string | readon
   if (files.length === 0) return []
   const lines = files.slice(0, MAX_NAMED).map(sink => sinks.line(sink, { role: 'bookkeeping' }))
   return (
-    `${differenceText(files)} or ${files.length === 1 ? 'is' : 'are'} too large to read, and the trial cannot tell whether other bytes hold the same data. ` +
-    `${KEEP_READABLE}. For a cache, or state that other results show, add to \`sinks\`: ${lines.join(', ')}`
+    `${differenceText(files)} or could not be read, and the trial cannot look into a binary or very large file. ` +
+    `${KEEP_READABLE}. To leave a cache or a copy of other results unchecked, add to \`sinks\`: ${lines.join(', ')}`
   )
 }
 

@@ -63,6 +63,7 @@ it('a total and binary state without ids leave the trial unknown', async () => {
 it('a total without ids fails as a result', async () => {
   const { code, output } = await redeliver('total', { sinks: { 'file total': {} } })
   expect([code, output]).toEqual([1, expect.stringMatching(/FAIL .*file total/)])
+  expect(output).not.toContain('wrote to PUT')
 })
 
 it('a file for each record passes, beside a declared log and state, a log of starts and a cache', async () => {
