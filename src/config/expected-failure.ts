@@ -1,4 +1,5 @@
 /** A failure that a team has accepted for now, and the evidence by which a finding is recognized as that failure. */
+import { shapeOf } from '../base/text/text-shape.ts'
 
 /** One entry of `expectedFailures`. A failure prints it, and you add the `reason`. */
 export interface ExpectedFailure {
@@ -10,8 +11,8 @@ export interface ExpectedFailure {
   readonly sink?: string
   /** The column with the wrong value. */
   readonly column?: string
-  /** The key of `limits` that was exceeded. */
-  readonly limit?: string
+  /** A field in which the copies of a repeat differ. Absent: they are equal. */
+  readonly differsIn?: string
   /** The name of the entry of `checkers` that reports it. */
   readonly checker?: string
   /** The `f` of the operation whose result is wrong. */
@@ -33,11 +34,30 @@ export const DISTURBANCES = ['redelivery', 'error', 'crash'] as const
 export type FailureEvidence = Omit<ExpectedFailure, 'reason' | 'expires'>
 
 /** An entry that lacks one of these matches only a finding that lacks it too, so no entry is wider than its failure. */
-const EQUAL_FIELDS = ['anomaly', 'input', 'sink', 'column', 'limit', 'checker', 'operation', 'cause'] as const
+const EQUAL_FIELDS = ['anomaly', 'input', 'sink', 'column', 'differsIn', 'checker', 'operation', 'cause'] as const
+
+/** The findings of these anomalies cannot tell an old bug from a new one. */
+const WITHOUT_ENTRY = new Map([
+  ['limit-exceeded', 'one finding covers all routes and sinks, so state the amount that you accept in `limits`'],
+  ['check-failed', 'it would hide the other assertions, so let your check yield findings instead'],
+  ['no-progress', 'a stalled trial skips other checks, so it could hide any bug'],
+])
+
+/** @returns undefined if an entry can accept this anomaly */
+export const whyNoEntry = (anomaly: string): string | undefined =>
+  WITHOUT_ENTRY.has(anomaly) ? `no entry can accept ${anomaly}: ${WITHOUT_ENTRY.get(anomaly)}` : undefined
+
+/** An entry may have the original message or the printed one, so shaping a shape must not change it. */
+export function messageShape(message: string): string {
+  const shape = shapeOf(message)
+  return shape === message ? shape : messageShape(shape)
+}
 
 export const matches = (entry: FailureEvidence, found: FailureEvidence): boolean =>
   EQUAL_FIELDS.every(field => entry[field] === found[field]) &&
-  (entry.message === undefined ? found.message === undefined : found.message?.includes(entry.message) === true) &&
+  (entry.message === undefined
+    ? found.message === undefined
+    : found.message?.includes(messageShape(entry.message)) === true) &&
   (entry.after === undefined || entry.after === found.after)
 
 /** @param today as `2027-03-31` */
@@ -54,8 +74,9 @@ export function entryLine(evidence: FailureEvidence): string {
 
 /** Such as `never-handled (orders, table bills, commit-before-work)`. */
 export function entryName(entry: FailureEvidence): string {
-  const { anomaly, input, sink, column, limit, checker, operation, message, cause, after } = entry
-  const parts = [input, sink, column, limit, checker, operation, message, cause, after].filter(Boolean)
+  const { anomaly, input, sink, column, differsIn, checker, operation, message, cause, after } = entry
+  const copies = differsIn && `copies differ in ${differsIn}`
+  const parts = [input, sink, column, copies, checker, operation, message, cause, after].filter(Boolean)
   return parts.length === 0 ? anomaly : `${anomaly} (${parts.join(', ')})`
 }
 

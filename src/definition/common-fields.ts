@@ -6,7 +6,7 @@ import { isArbitrary } from '../base/shrinkable.ts'
 import { METADATA_MODES } from '../config/cluster.ts'
 import { MAX_BROKERS } from '../config/given-settings.ts'
 import { MAX_OPERATIONS } from '../config/workload.ts'
-import { DISTURBANCES } from '../config/expected-failure.ts'
+import { DISTURBANCES, messageShape, whyNoEntry } from '../config/expected-failure.ts'
 
 /** More partitions than any trial needs; they would take minutes to start. */
 const MAX_PARTITIONS = 10_000
@@ -85,16 +85,23 @@ const guarantees = GUARANTEES.map(({ id }) => id)
 
 const printed = filled('a text, as the failure has printed it')
 
+const acceptable = printed.check(
+  z.refine(anomaly => whyNoEntry(anomaly) === undefined, { error: ({ input }) => whyNoEntry(String(input)) }),
+)
+const worded = printed.check(
+  z.refine(message => messageShape(message) !== '', 'give some words of the message: numbers and ids do not count'),
+)
+
 const expectedFailure = fields(
-  { anomaly: printed, reason: filled('say why the failure is accepted, for example with a link to its ticket') },
+  { anomaly: acceptable, reason: filled('say why the failure is accepted, for example with a link to its ticket') },
   {
     input: printed,
     sink: printed,
     column: printed,
-    limit: printed,
+    differsIn: printed,
     checker: printed,
     operation: printed,
-    message: printed,
+    message: worded,
     cause: printed,
     after: z.enum(DISTURBANCES),
     expires: z.iso.date("a day as a text, such as '2027-03-31'"),

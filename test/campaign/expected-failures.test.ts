@@ -1,12 +1,19 @@
 /** Tests which evidence an entry of `expectedFailures` matches, and what a campaign says about its entries. */
 import { expect, it } from 'vitest'
+import type { Finding } from '../../checkers/contract.ts'
 import type { CampaignOutcome } from '../../src/campaign/campaign-outcome.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
-import { unmetLines } from '../../src/campaign/summary/expected-lines.ts'
+import { experimentResultsOf } from '../../src/campaign/subjects/process/run-findings.ts'
+import { SweepTally } from '../../src/campaign/subjects/simulation/sweep-trials.ts'
+import { proposedLines, unmetLines } from '../../src/campaign/summary/expected-lines.ts'
+import { sweepLines } from '../../src/campaign/summary/sweep-lines.ts'
 import { withoutResult } from '../../src/campaign/subjects/trial-summary.ts'
 import { entryLine, type ExpectedFailure, hasExpired, matches } from '../../src/config/expected-failure.ts'
 import { defineWorkload } from '../../src/index.ts'
+import { sweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { expectedMarks } from '../../src/trial/expected/expected-marks.ts'
+import { statedEvidence } from '../../src/trial/expected/failure-evidence.ts'
+import type { ProcessRun } from '../../src/trial/process/run-processes.ts'
 
 const LOSS = { anomaly: 'never-handled', input: 'orders', sink: 'table bills', cause: 'commit-before-work' }
 const ENTRY = { ...LOSS, reason: 'SHOP-7' }
@@ -29,6 +36,77 @@ it('matches a part of a message, and a loss after a crash only after a crash', (
   expect(matches({ anomaly }, { anomaly, after: 'crash' })).toBe(true)
 })
 
+it('ignores the numbers and ids in the message of an entry', () => {
+  const anomaly = 'lost'
+  const title = 'Order 17 , Order 18 were never billed.'
+  const [found] = statedEvidence({ anomaly, title, isUsers: true } as Finding, [])
+  for (const message of [title, found!.message!, 'Order 4 were never'])
+    expect(matches({ anomaly, message }, found!), message).toBe(true)
+})
+
+const repeatIn = (place: string, more = {}) =>
+  statedEvidence({ anomaly: 'handled-twice', isBuiltIn: true, evidence: { place, ...more } } as unknown as Finding, [])
+
+it('shows no token of a webhook, and still tells two endpoints apart', () => {
+  const url = 'https://chat.example.com/hook/aBcDeFgHiJkLmNoP'
+  const error = statedEvidence({ anomaly: 'client-error', title: `request to ${url} failed` } as Finding, [])
+  expect(JSON.stringify([repeatIn(`POST ${url}`), error])).not.toContain('aBcDeFgHiJkLmNoP')
+  const at = (path: string) => repeatIn(`POST https://shop.example.com/${path}`)[0]!
+  expect(matches(at('shipping-confirmations'), at('payment-confirmations'))).toBe(false)
+  expect(matches(at('shipping-confirmations/1000001'), at('shipping-confirmations/1000002'))).toBe(true)
+})
+
+it('accepts no repeat whose copies differ in a further field', () => {
+  const accepts = (old: readonly string[], now: readonly string[]) =>
+    repeatIn('table charges', { differsIn: now }).every(found =>
+      repeatIn('table charges', { differsIn: old }).some(entry => matches(entry, found)),
+    )
+  expect([accepts([], []), accepts(['note'], ['note'])]).toEqual([true, true])
+  expect([accepts([], ['amount']), accepts(['note'], ['note', 'amount'])]).toEqual([false, false])
+})
+
+it('says why a failure has no entry, and that an entry may not suffice', () => {
+  const lines = (failure: object) =>
+    proposedLines({
+      workloads: { shop: {} },
+      failures: [{ workload: 'shop', ...failure }],
+    } as unknown as CampaignOutcome)
+  expect(lines({ anomaly: 'check-failed', entries: [] })).toEqual([expect.stringContaining('yield findings')])
+  // A built-in workload has no definition.
+  expect(lines({ anomaly: 'no-progress' })).toEqual([])
+  expect(lines({ anomaly: 'lost', entries: ['{}'] })[0]).toContain('further failures may then show')
+})
+
+it('shows a simulated experiment that has failed as expected', () => {
+  const tally = new SweepTally()
+  const faults = [{ fault: 'kill', point: 'after OffsetCommit' }]
+  const experiment = { faults, isInjected: true, points: [], sweep: [] }
+  for (const met of [[], [ENTRY]])
+    tally.add({
+      index: 0,
+      seed: '1',
+      verdict: 'valid',
+      wallMs: 1,
+      marks: expectedMarks([ENTRY], met),
+      experiment,
+    } as never)
+  expect(sweepLines(sweepTable('shop', tally.result!, [])).join('\n')).toContain('expected: failed as expected')
+})
+
+it('marks the experiment of real processes that has failed as expected', () => {
+  const run = {
+    plan: {},
+    result: {
+      findings: [],
+      results: [],
+      expected: [{ finding: { title: 'Record 1000002 is lost.', evidence: null } }],
+    },
+    runState: { experiments: { stored: new Map(), faultFree: new Set() } },
+    finished: [1000001, 1000002].map(id => ({ experiment: [], ids: [id] })),
+  } as unknown as ProcessRun
+  expect(experimentResultsOf(run, 'valid').map(({ isExpected }) => isExpected)).toEqual([undefined, true])
+})
+
 it('expires after its last day', () => {
   const entry = { ...ENTRY, expires: '2027-03-31' }
   expect(['2027-03-31', '2027-04-01'].map(today => hasExpired(entry, today))).toEqual([false, true])
@@ -49,6 +127,18 @@ it.each([
   const expectedFailures = [{ ...ENTRY, ...fields }]
   const topics = [{ name: 'orders' }]
   expect(() => defineWorkload({ name: 'a', topics, clients: { async a() {} }, expectedFailures })).toThrow(message)
+})
+
+it.each([
+  [{ message: '404' }, /numbers and ids do not count/],
+  [{ anomaly: 'limit-exceeded' }, /`limits`/],
+  [{ anomaly: 'check-failed' }, /yield findings/],
+  [{ anomaly: 'no-progress' }, /skips/],
+])('refuses an entry with %j, which would hide other bugs', (fields, hint) => {
+  const definition = { name: 'a', topics: [{ name: 'orders' }], expectedFailures: [{ ...ENTRY, ...fields }] }
+  expect(() => defineWorkload({ ...definition, clients: { async a() {} } })).toThrow(
+    expect.objectContaining({ hint: expect.stringMatching(hint) }),
+  )
 })
 
 function tallyOf(entry: ExpectedFailure, trials: number, met: number): CampaignTally {

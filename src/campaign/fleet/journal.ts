@@ -8,6 +8,7 @@ import { type Schema, text } from '../../base/schema.ts'
 import { without } from '../../base/without.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { shapeOf } from '../../base/text/text-shape.ts'
+import { hasFailedAsExpected } from '../../trial/expected/expected-marks.ts'
 import { addSums, emptySums, type FoldedTrials, foldTrial, type Sums } from '../folded-trials.ts'
 import { BLOCK_TRIALS, type Search, trialsOfShard } from '../subjects/simulation/search/blocks.ts'
 import type { CampaignShard } from '../subjects/core/shards.ts'
@@ -156,7 +157,7 @@ export class Journal {
     const cell =
       experiment &&
       `experiment ${workload} ${experimentText(experiment.faults)} ${verdict} ` +
-        `${experiment.isInjected} ${experiment.isWeak}`
+        `${experiment.isInjected} ${experiment.isWeak} ${hasFailedAsExpected(trial.marks)}`
     if (cell !== undefined && !this.kinds.has(cell)) {
       this.kinds.set(cell, 1)
       return true

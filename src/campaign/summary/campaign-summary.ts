@@ -56,7 +56,8 @@ export function summarise(outcome: CampaignOutcome, options: SummaryOptions, out
     output.line(line)
   for (const line of [...warningLines(outcome), ...defectLines(outcome)]) output.line(output.style('yellow', line))
   for (const problem of problemLines(outcome)) output.line(problem)
-  for (const line of proposedLines(outcome)) output.row(line)
+  // The indented lines are meant to be copied.
+  for (const line of proposedLines(outcome)) output[line.startsWith(' ') ? 'row' : 'line'](line)
   output.line(totalsOf(outcome))
 }
 

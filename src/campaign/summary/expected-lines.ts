@@ -1,6 +1,6 @@
 /** Tells which entries of `expectedFailures` a campaign has met, which it has not, and which have expired. */
 import { count } from '../../base/text/words.ts'
-import { entryName, hasExpired } from '../../config/expected-failure.ts'
+import { entryName, hasExpired, whyNoEntry } from '../../config/expected-failure.ts'
 import { entriesIn, today } from '../../trial/expected/expected-marks.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
 import { DEFAULT_TRIALS } from '../subjects/simulation/campaign-length.ts'
@@ -45,10 +45,15 @@ export function unmetLines(outcome: CampaignOutcome): readonly string[] {
   )
 }
 
-/** The entries that would accept the failures of the campaign, to be pasted into the definitions. */
+/** The entries for the failures of the campaign, to be pasted into the definitions, or why a failure has none. */
 export const proposedLines = ({ workloads, failures }: CampaignOutcome): readonly string[] =>
   Object.keys(workloads).flatMap(name => {
-    const lines = new Set(failures.flatMap(({ workload, entries = [] }) => (workload === name ? entries : [])))
-    const heading = `to accept this for now, add to \`expectedFailures\` of ${name}, with your reason:`
-    return lines.size === 0 ? [] : [heading, ...[...lines].map(line => `  ${line},`)]
+    const own = failures.filter(({ workload, entries }) => workload === name && entries !== undefined)
+    const lines = new Set(own.flatMap(({ entries }) => entries!))
+    const refusals = new Set(own.flatMap(({ anomaly }) => whyNoEntry(anomaly) ?? []))
+    const heading = `to accept this for now, add to \`expectedFailures\` of ${name}, with your reason (further failures may then show):`
+    return [
+      ...[...refusals].map(why => `in \`expectedFailures\` of ${name}, ${why}`),
+      ...(lines.size === 0 ? [] : [heading, ...[...lines].map(line => `  ${line},`)]),
+    ]
   })

@@ -6,6 +6,7 @@ import { table } from '../../base/text/table.ts'
 const WORDS: Readonly<Record<SweepCell['outcome'], string>> = {
   passed: 'ok',
   weak: 'weak',
+  expected: 'expected',
   failed: 'FAIL',
   unknown: '?',
   missed: 'missed',
@@ -13,6 +14,7 @@ const WORDS: Readonly<Record<SweepCell['outcome'], string>> = {
 }
 const LEGEND: Partial<typeof WORDS> = {
   weak: 'valid, but the fault may have hit a write whose loss would not show',
+  expected: 'failed as expected',
   unknown: 'no verdict',
   missed: 'the fault did not fire',
   'not tried': 'not tried',

@@ -27,13 +27,20 @@ function counted(noun: string, counts: readonly (readonly [result: string, times
 function experimentTotals(tried: readonly TriedExperiment[]): string {
   if (tried.length === 0) return 'no run with a fault'
   const results = tried.map(one =>
-    one.verdict === 'valid' && one.faults > 0 && !one.isInjected ? 'missed' : one.verdict,
+    one.verdict !== 'valid'
+      ? one.verdict
+      : one.isExpected
+        ? 'expected'
+        : one.faults > 0 && !one.isInjected
+          ? 'missed'
+          : 'valid',
   )
   const times = (result: string): number => results.filter(one => one === result).length
   const beside = tried.filter(one => one.verdict === 'unknown' && one.isBesideFailure).length
   const why = beside === 0 ? '' : ` (${beside < times('unknown') ? `${beside} ` : ''}in the same run as a failure)`
   return counted('run', [
     ['valid', times('valid')],
+    ['failed as expected', times('expected')],
     ['invalid', times('invalid')],
     ['unknown', times('unknown'), why],
     ['missed', times('missed')],

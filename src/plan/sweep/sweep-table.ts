@@ -4,7 +4,7 @@ import { count } from '../../base/text/words.ts'
 
 export interface SweepCell {
   /** `missed`: the experiment ran, but its fault did not fire. `weak`: a loss might not have shown. */
-  readonly outcome: 'passed' | 'weak' | 'failed' | 'unknown' | 'missed' | 'not tried'
+  readonly outcome: 'passed' | 'weak' | 'expected' | 'failed' | 'unknown' | 'missed' | 'not tried'
   readonly anomaly?: string
   /** The path of its report. */
   readonly report?: string
@@ -88,5 +88,6 @@ function outcomeOf(runs: readonly TriedExperiment[]): SweepCell {
   const injected = runs.filter(({ isInjected }) => isInjected)
   if (injected.length === 0) return { outcome: runs.length === 0 ? 'not tried' : 'missed' }
   if (injected.some(({ verdict }) => verdict !== 'valid')) return { outcome: 'unknown' }
+  if (injected.some(({ isExpected }) => isExpected)) return { outcome: 'expected' }
   return { outcome: injected.every(({ isWeak }) => isWeak) ? 'weak' : 'passed' }
 }

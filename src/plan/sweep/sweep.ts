@@ -12,6 +12,8 @@ export interface TriedExperiment {
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   /** The verdict is unknown because the check of its run, which had several experiments, has found a failure. */
   readonly isBesideFailure?: boolean
+  /** The verdict is valid, but its run had a failure that `expectedFailures` accepts. */
+  readonly isExpected?: boolean
   readonly seconds: number
   /** The anomaly that was found, if the experiment failed. */
   readonly anomaly?: string

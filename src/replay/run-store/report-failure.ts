@@ -24,7 +24,7 @@ import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
 import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
-import { entryLine } from '../../config/expected-failure.ts'
+import { entryLine, whyNoEntry } from '../../config/expected-failure.ts'
 import { evidenceOfFailures } from '../../trial/expected/expect-failures.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
@@ -69,7 +69,7 @@ export interface ReportedFailure {
   readonly labelled?: Required<Pick<ReportedFailure, 'story' | 'why' | 'faults' | 'causes'>>
   /** The entry of `sinks` that would accept the failure. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
-  /** The entries of `expectedFailures` that would accept the failures of this run, as source code. */
+  /** The entries of `expectedFailures` for the failures of this run, as source code. Empty: none can accept them. */
   readonly entries?: readonly string[]
   /** Absent: shrinking has not tested the settings. */
   readonly needs?: Needs
@@ -161,7 +161,8 @@ export function textsOf(model: ReportModel, report: string | null) {
 export async function entriesOf(run: TracedRun, workload: Workload): Promise<Pick<ReportedFailure, 'entries'>> {
   // A mistake in the search for causes must not cost the user the report, whose warning tells of it.
   const evidence = await evidenceOfFailures(run, workload).catch(() => [])
-  return evidence.length === 0 ? {} : { entries: [...new Set(evidence.map(entryLine))] }
+  const acceptable = evidence.filter(({ anomaly }) => whyNoEntry(anomaly) === undefined)
+  return evidence.length === 0 ? {} : { entries: [...new Set(acceptable.map(entryLine))] }
 }
 
 /** Runs the plan once more with the trace on. Hosts have the user's labels. */

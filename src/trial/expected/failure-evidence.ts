@@ -3,6 +3,7 @@
  * an id or a time, so it outlasts edits and other seeds. The fault is not part of it either: a bug that loses a record
  * at a crash also loses it at a refused write, and random faults have no injection point.
  */
+import { createHash } from 'node:crypto'
 import type { Finding } from '../../../checkers/contract.ts'
 import { builtInEvidence } from '../../../checkers/evidence/evidence.ts'
 import { endOfProcess } from '../../../reports/causes/process-ends.ts'
@@ -10,10 +11,10 @@ import { impossibleOperation } from '../../../reports/history/cycle-story.ts'
 import { attemptLog, mayBelongTo } from '../../../reports/story/service/attempt-log.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { RECORD_IDS } from '../../base/names/record-ids.ts'
-import { shapeOf } from '../../base/text/text-shape.ts'
-import type { FailureEvidence } from '../../config/expected-failure.ts'
+import { type FailureEvidence, messageShape } from '../../config/expected-failure.ts'
 import { withoutGenerated } from '../../config/injection-point.ts'
 import type { History } from '../../history/operation.ts'
+import { withoutCredentials } from '../../service/definition/sinks.ts'
 import { explain, runOfFinding, type SeenRun } from '../explain/explain-finding.ts'
 
 type Alternatives = readonly Partial<FailureEvidence>[]
@@ -27,25 +28,37 @@ const each = (field: keyof FailureEvidence, values: readonly (string | undefined
 const combined = (all: readonly FailureEvidence[], more: Alternatives): readonly FailureEvidence[] =>
   all.flatMap(one => more.map(fields => ({ ...one, ...fields })))
 
-/** The name of an endpoint or a file may contain the id of its input. */
-const stableName = (sink: string): string => withoutGenerated(sink).replace(RECORD_IDS, '*')
+/**
+ * The name of an endpoint or a file may contain the id of its input, or the token of a webhook. A long word is hidden as
+ * a token is, so a checksum keeps `/shipping-confirmations` apart from `/payment-confirmations`. It is too short to
+ * reveal a token.
+ */
+function stableName(sink: string): string {
+  const name = withoutGenerated(sink).replace(RECORD_IDS, '*')
+  const shown = withoutCredentials(name)
+  return shown === name ? name : `${shown} #${createHash('sha256').update(name).digest('hex').slice(0, 4)}`
+}
+
+/** An error may quote the address of a webhook. */
+const stableMessage = (text: string): string =>
+  messageShape(text.replace(/\bhttps?:\/\/\S+/g, url => withoutCredentials(`GET ${url}`).slice('GET '.length)))
 
 /** What the finding says by itself. One that names several sinks, columns or crashes needs an entry for each. */
 export function statedEvidence(finding: Finding, history: History): readonly FailureEvidence[] {
   const { anomaly, title, isUsers, isBuiltIn, historyChecker } = finding
-  const { topic, request, place, missed, places, values, limit, crashes, impossible, difference } =
+  const { topic, request, place, missed, places, values, differsIn, crashes, impossible, difference } =
     builtInEvidence(finding)
   const hasOwnWords = anomaly === 'client-error' || (isUsers && !isBuiltIn && historyChecker?.isBuiltIn !== true)
   const operation = historyChecker && impossibleOperation(finding)
   return [
     // A row may have several writers, of which the finding names any.
-    each('input', difference === undefined && limit === undefined ? [request ?? topic] : []),
+    each('input', difference === undefined ? [request ?? topic] : []),
     each('sink', (missed ?? places ?? (place ? [place] : [])).map(stableName)),
     each('column', values?.map(({ column }) => column) ?? []),
-    each('limit', [limit]),
+    each('differsIn', differsIn ?? []),
     each('checker', [historyChecker?.name]),
     each('operation', [impossible?.f ?? history.find(({ index }) => index === operation)?.f]),
-    each('message', (hasOwnWords ? [title] : (crashes?.map(({ reason }) => reason) ?? [])).map(shapeOf)),
+    each('message', (hasOwnWords ? [title] : (crashes?.map(({ reason }) => reason) ?? [])).map(stableMessage)),
   ].reduce(combined, [{ anomaly }])
 }
 

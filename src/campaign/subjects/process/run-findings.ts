@@ -70,6 +70,8 @@ export function experimentResultsOf(
       ({ finding, at }) =>
         at !== undefined && at >= 0 && !isOfWholeRun(finding.anomaly) && listsEveryFinding(run, finding.anomaly),
     )
+  // An expected failure that names no experiment may belong to any.
+  const expectedAt = run.result.expected?.map(({ finding }) => experimentIndexOf(run, finding)) ?? []
   const { conditions } = run.plan
   return run.finished.map(({ experiment, isInjected, isWeak, seconds }, index) => {
     const failure = failureAt(index)
@@ -77,6 +79,7 @@ export function experimentResultsOf(
     let ownVerdict = verdict
     if (failure !== undefined) ownVerdict = 'invalid'
     else if (located.length > 0) ownVerdict = areOthersValid ? 'valid' : 'unknown'
+    const isExpected = ownVerdict === 'valid' && expectedAt.some(at => (at ?? index) === index)
     // The JSON output has these fields in this order, and only those that apply.
     let result: ExperimentResult = {
       experiment,
@@ -84,6 +87,7 @@ export function experimentResultsOf(
       ...(isWeak && { isWeak }),
       verdict: ownVerdict,
       ...(isBesideFailure && { isBesideFailure }),
+      ...(isExpected && { isExpected }),
       seconds,
     }
     if (conditions) result = { ...result, conditions }

@@ -6,6 +6,7 @@ import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
 import type { WorkerOptions } from './options.ts'
 import type { TrialExperiment, TrialSummary } from '../trial-summary.ts'
 import { hasSimulatedUserCode } from '../../../config/workload-kind.ts'
+import { hasFailedAsExpected } from '../../../trial/expected/expected-marks.ts'
 
 export const hasSweep = (
   { generate, search }: Pick<WorkerOptions, 'generate' | 'search'>,
@@ -51,12 +52,13 @@ export class SweepTally {
     else this.others[choice?.scenario === undefined ? 'random' : choice.variant === undefined ? 'bounds' : 'variants']++
   }
 
-  private addExperiment({ seed, verdict, wallMs, failure }: FinishedTrial, experiment: TrialExperiment): void {
+  private addExperiment({ seed, verdict, wallMs, failure, marks }: FinishedTrial, experiment: TrialExperiment): void {
     const { faults, isInjected, isWeak } = experiment
     this.experiment ??= experiment
     const round = experimentText(faults)
     if (verdict === 'valid' && !isInjected) this.missed++
-    const key = `${round} ${verdict} ${isInjected} ${isWeak}`
+    const isExpected = verdict === 'valid' && hasFailedAsExpected(marks)
+    const key = `${round} ${verdict} ${isInjected} ${isWeak} ${isExpected}`
     const seconds = Math.round(wallMs) / 1_000
     if (!this.tried.has(key))
       this.tried.set(key, {
@@ -65,6 +67,7 @@ export class SweepTally {
         isInjected,
         ...(isWeak && { isWeak }),
         verdict,
+        ...(isExpected && { isExpected }),
         seconds,
         seed,
         ...(failure && { anomaly: failure.anomaly }),
