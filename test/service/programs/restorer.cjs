@@ -1,12 +1,13 @@
 // Counts events. It writes the count after each to a changelog, which it reads up to the end when it gets a record and
 // has no counts: after its start, after a rebalance, and with RELOADS after every few records.
-const { Kafka, logLevel } = require('kafkajs')
+const { Kafka, KafkaJSNonRetriableError, logLevel } = require('kafkajs')
 
-const { KAFKA_BROKERS, MISTAKE, RELOADS, RATES } = process.env
+const { KAFKA_BROKERS, MISTAKE, RELOADS, RATES, COMMITS, STOPS } = process.env
 const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const [admin, producer, consumer] = [kafka.admin(), kafka.producer(), kafka.consumer({ groupId: 'restorer' })]
 let counts
 let loads = 0
+let onSecondEntry
 
 async function read(topic) {
   const values = []
@@ -23,32 +24,40 @@ async function read(topic) {
       reader.pause([{ topic }])
       resolve()
     }
-    reader.run({ autoCommit: false, eachMessage })
+    reader.run({ autoCommit: COMMITS !== undefined, eachMessage })
   })
-  await reader.disconnect()
+  await (STOPS ? reader.stop() : reader.disconnect())
   return values
 }
 
 async function eachMessage({ message }) {
   const { id } = JSON.parse(message.value)
   if (counts === undefined) {
-    const entries = MISTAKE === 'forgets' && message.offset !== '0' ? [] : await read('counts')
+    const skipsLoad = MISTAKE.includes('late-follower') || (MISTAKE === 'forgets' && message.offset !== '0')
+    const entries = skipsLoad ? [] : await read('counts')
     counts = new Map(entries.map(entry => [entry.id, entry.count]))
   }
   const count = counts.get(id) ?? counts.size + 1
   if (!counts.has(id)) await producer.send({ topic: 'counts', messages: [{ value: JSON.stringify({ id, count }) }] })
   counts.set(id, count)
+  if (count === 2) onSecondEntry?.()
   const rates = RATES && (await read('rates')).length
   await fetch(`https://api.test/events/${id}`, { method: 'PUT', body: JSON.stringify({ count, rates }) })
   if (count % RELOADS === 0) counts = undefined
 }
 
-/** Follows the changelog, as if to publish its entries, until it has got one. */
+/** Follows the changelog, as if to publish its entries, until it pauses or crashes. */
 async function follow() {
-  await admin.fetchTopicOffsets('counts')
+  if (MISTAKE.includes('late')) await new Promise(resolve => (onSecondEntry = resolve))
+  const [{ high }] = await admin.fetchTopicOffsets('counts')
   const follower = kafka.consumer({ groupId: 'follower', maxWaitTimeInMs: 100 })
-  await follower.subscribe({ topic: 'counts', fromBeginning: true })
-  await follower.run({ eachMessage: async () => void follower.pause([{ topic: 'counts' }]) })
+  await follower.subscribe({ topic: 'counts', fromBeginning: !MISTAKE.endsWith('from-end') })
+  await follower.run({
+    eachMessage: async ({ message }) => {
+      if (MISTAKE.includes('stalls')) follower.pause([{ topic: 'counts' }])
+      else if (Number(message.offset) >= Number(high)) throw new KafkaJSNonRetriableError('cannot publish')
+    },
+  })
 }
 
 async function main() {
@@ -56,7 +65,7 @@ async function main() {
   consumer.on(consumer.events.GROUP_JOIN, () => void (counts = undefined))
   process.once('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
   await consumer.subscribe({ topic: 'events', fromBeginning: true })
-  await Promise.all([consumer.run({ eachMessage }), MISTAKE === 'follower-stalls' && follow()])
+  await Promise.all([consumer.run({ eachMessage }), MISTAKE.includes('follower') && follow()])
 }
 
 main().catch(() => process.exit(1))

@@ -2,8 +2,9 @@
  * Recognizes the topics that a process loads and then leaves on purpose, as it does with a table or a changelog. It must
  * have got all records before the ends that it saw. A consumer that stops halfway has stalled, and so has one that
  * leaves a feed whose records need side effects.
- * One that stalls at the end looks like one that has left, so the baseline decides: a program that leaves a topic there,
- * and never waits for its records, may do so at any time. Any other must have left before it began its other work.
+ * One that stalls at the end looks like one that has left, so the baseline decides: a program that ends its consumer of a
+ * topic there, and never waits for its records, may do so at any time. Any other must have stopped fetching before it
+ * began its other work.
  * A process that never asks for a topic may have the table from elsewhere, and the state shows whether it has. That is
  * not so for a feed that has got further records, as it does if another program follows it.
  */
@@ -16,6 +17,7 @@ import type { LogNames } from '../../../kafka/wire/tap/log-names.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { BrokerConnection } from './broker-connection.ts'
+import { OpenReaders } from './open-readers.ts'
 import { FETCH_WITHIN_US, type Shapes, TopicReading } from './topic-reading.ts'
 import type { ReadTopic } from '../../record/traffic-record.ts'
 
@@ -40,10 +42,15 @@ interface Limits {
 interface Reader {
   readonly program: string
   readonly topics: Map<string, TopicReading>
+  readonly open: OpenReaders
+  lastRequestAt: Micros
 }
 
 interface ProcessReading {
   readonly isAlive: boolean
+  /** The present, or the time of its last request if it has ended, as all have when the baseline is judged. */
+  readonly until: Micros
+  readonly hasConsumer: boolean
   readonly reading: TopicReading
 }
 
@@ -73,12 +80,30 @@ export class LoadedTopics {
 
   /** @param connection must come first among the subscribers, so that it knows the offsets of each fetch */
   follow(program: string, env: Env, connection: Pick<BrokerConnection, 'offsets'>, names: LogNames): Subscriber {
-    const { topics } = this.readers.get(env) ?? this.readers.set(env, { program, topics: new Map() }).get(env)!
+    if (!this.readers.has(env))
+      this.readers.set(env, { program, topics: new Map(), open: new OpenReaders(), lastRequestAt: 0 })
+    const reader = this.readers.get(env)!
+    const { topics, open } = reader
     const readingOf = (topic: string): TopicReading => {
       if (!topics.has(topic)) topics.set(topic, new TopicReading(this.shapes, this.filledIn(topic), this.now()))
       return topics.get(topic)!
     }
     return {
+      any: () => void (reader.lastRequestAt = this.now()),
+      membership: ({ request, onResponse }) =>
+        onResponse(({ assignment }) => {
+          const assigned = assignment?.partitions.flatMap(named => names.partition(named) ?? []) ?? []
+          if (assigned.length > 0) open.isAssigned(connection, request.groupId, assigned.map(partitionOf).map(topicOf))
+        }),
+      leaveGroup: ({ request }) => open.leaves(request.groupId),
+      consumerGroupHeartbeat: ({ request }) => void (request.memberEpoch < 0 && open.leaves(request.groupId)),
+      closed: () => open.closes(connection),
+      commit: ({ request }) => {
+        for (const one of request.offsets) {
+          const log = names.partition(one)
+          if (log !== undefined) topics.get(topicOf(partitionOf(log)))?.commits(partitionOf(log), one.offset)
+        }
+      },
       listOffsets: ({ request, onResponse }) =>
         onResponse(response => {
           for (const { name, partitions } of response.topics) {
@@ -91,7 +116,10 @@ export class LoadedTopics {
       read: ({ onResponse }) => {
         const offsets = [...connection.offsets].map(([log, offset]) => [partitionOf(log), offset] as const)
         const byTopic = groupBy(offsets, ([partition]) => topicOf(partition))
-        for (const [topic, ofTopic] of byTopic) readingOf(topic).fetches(new Map(ofTopic), this.now())
+        for (const [topic, ofTopic] of byTopic) {
+          readingOf(topic).fetches(new Map(ofTopic), this.now())
+          open.fetches(connection, topic)
+        }
         onResponse(({ fetched }) => {
           for (const topic of byTopic.keys()) readingOf(topic).responds(this.now())
           for (const { data, ...named } of fetched) {
@@ -137,7 +165,12 @@ export class LoadedTopics {
       !omitsPartition(all.flatMap(one => (one.program === program && one.env.isAlive ? one.topics.get(topic)! : [])))
     const atStart = all.flatMap(({ program, later }) => (later && !isKept(program, later) ? program : []))
     const atAnyTime = [...groupBy(all, ({ program }) => program)].flatMap(([program, readers]) => {
-      const readings = readers.map(({ env, topics }) => ({ isAlive: env.isAlive, reading: topics.get(topic)! }))
+      const readings = readers.map(({ env, topics, open, lastRequestAt }) => ({
+        isAlive: env.isAlive,
+        until: env.isAlive ? this.now() : lastRequestAt,
+        hasConsumer: open.has(topic),
+        reading: topics.get(topic)!,
+      }))
       return this.hasLeftAtAnyTime({ program, topic }, readings, feed !== undefined) ? program : []
     })
     return [...new Set([...atStart, ...atAnyTime])].filter(mayLeave)
@@ -148,10 +181,11 @@ export class LoadedTopics {
     if (all.some(({ isAlive, reading }) => isAlive && !reading.isLoaded)) return false
     if (leftInBaseline !== undefined) return leftInBaseline.some(one => one.program === program && one.topic === topic)
     // The service fills its own topic while it runs, so a consumer that dies of its first records has got all of them.
-    const loadsOnly = ({ isAlive, reading }: ProcessReading): boolean =>
+    const loadsOnly = ({ isAlive, until, hasConsumer, reading }: ProcessReading): boolean =>
       !reading.hasWaitedForRecords &&
       (isFeed || reading.hasAskedForEnd) &&
-      (!isAlive || this.now() - reading.lastAt > FETCH_WITHIN_US)
+      // A process may end during a load.
+      (until - reading.lastAt > FETCH_WITHIN_US ? !hasConsumer && !reading.hasCommittedPart : !isAlive)
     return isSerial && all.every(loadsOnly)
   }
 

@@ -27,15 +27,17 @@ export class TopicReading {
   /** The latest end that it has asked for since its last fetch, and the offset of that fetch. */
   private readonly nextEnds = new Map<string, number>()
   private readonly positions = new Map<string, number>()
+  /** The offset after the records that the latest load has got, and what it has committed since it got some. */
+  private readonly got = new Map<string, number>()
+  private readonly committed = new Map<string, number>()
   /** Its present series of fetches has begun before an end. */
-  private hasBacklog: boolean
+  private hasBacklog = false
   private atEndSince: Micros | undefined = undefined
   private respondedAt: Micros = 0
 
   constructor(shapes: Shapes, filled: readonly string[], now: Micros) {
     this.shapes = shapes
     this.filled = filled
-    this.hasBacklog = filled.length > 0
     this.lastAt = now
   }
 
@@ -52,9 +54,11 @@ export class TopicReading {
     for (const [partition, offset] of offsets) {
       const end = this.nextEnds.get(partition)
       const goesBack = offset < ((hasPaused ? this.reached : this.positions).get(partition) ?? 0)
+      if (!this.positions.has(partition) && this.filled.includes(partition))
+        this.hasBacklog ||= offset < (this.ends.get(partition) ?? Infinity)
       if (goesBack || (end !== undefined && offset < end && this.hasReachedEnd(partition))) {
         if (end !== undefined) this.ends.set(partition, end)
-        this.reached.delete(partition)
+        for (const ofLoad of [this.reached, this.got, this.committed]) ofLoad.delete(partition)
         this.hasBacklog = true
         this.atEndSince = undefined
       }
@@ -76,7 +80,19 @@ export class TopicReading {
   getsRecords(partition: string, next: number, highWatermark: number): void {
     if (!this.ends.has(partition) && highWatermark >= 0) this.ends.set(partition, highWatermark)
     this.reaches(partition, next)
+    this.got.set(partition, next)
     this.hasWaitedForRecords ||= !this.hasBacklog
+  }
+
+  commits(partition: string, offset: number): void {
+    if (this.got.has(partition)) this.committed.set(partition, offset)
+  }
+
+  /** It commits, but not all that it has got. A consumer that crashes at a record leaves its group in this state. */
+  get hasCommittedPart(): boolean {
+    const isBehind = ([partition, next]: readonly [string, number]): boolean =>
+      this.shapes.nextRecord(partition, this.committed.get(partition) ?? 0) < next
+    return this.committed.size > 0 && [...this.got].some(isBehind)
   }
 
   get isLoaded(): boolean {

@@ -129,6 +129,19 @@ it('fails a service that waits for the records of its own topic, and stalls at t
   expect(outcome(await runUnder(restorer('follower-stalls'), {}))).toBe('no-progress')
 })
 
+it.each(['late-follower-stalls', 'late-follower-crashes', 'late-follower-crashes-from-end'])(
+  'fails a service that asks for the end of its own topic when that has records, with the mistake %s',
+  LONG,
+  async mistake => expect(outcome(await runUnder(restorer(mistake), {}))).toBe('no-progress'),
+)
+
+it.each([
+  ['commits what it has read', { COMMITS: '1' }],
+  ['leaves its group, and keeps its connections', { STOPS: '1' }],
+])('a service may restore its changelog with a consumer that %s', LONG, async (_, env) => {
+  expect(outcome(await runUnder(restorer('none', { RELOADS: '5', ...env }), {}))).toBe('valid')
+})
+
 it.each([
   [false, 'valid'],
   [true, 'no-progress'],
