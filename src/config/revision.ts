@@ -11,16 +11,19 @@ interface Behaviour {
   readonly registersControllers: boolean
   /** A response has every field and error of Kafka's, including those that only some clients read. */
   readonly hasExactResponses: boolean
+  /** A read ends at the log end, although a failed append has left batches after it. */
+  readonly hidesFailedAppends: boolean
 }
 
 /** From revision 1 on. Plans store these numbers, so only add to the end. */
 const REVISIONS: readonly Behaviour[] = [
-  { backsOffHeartbeats: true, registersControllers: false, hasExactResponses: false },
-  { backsOffHeartbeats: true, registersControllers: true, hasExactResponses: false },
-  { backsOffHeartbeats: false, registersControllers: false, hasExactResponses: false },
-  { backsOffHeartbeats: false, registersControllers: true, hasExactResponses: false },
-  { backsOffHeartbeats: false, registersControllers: false, hasExactResponses: true },
-  { backsOffHeartbeats: false, registersControllers: true, hasExactResponses: true },
+  { backsOffHeartbeats: true, registersControllers: false, hasExactResponses: false, hidesFailedAppends: false },
+  { backsOffHeartbeats: true, registersControllers: true, hasExactResponses: false, hidesFailedAppends: false },
+  { backsOffHeartbeats: false, registersControllers: false, hasExactResponses: false, hidesFailedAppends: false },
+  { backsOffHeartbeats: false, registersControllers: true, hasExactResponses: false, hidesFailedAppends: false },
+  { backsOffHeartbeats: false, registersControllers: false, hasExactResponses: true, hidesFailedAppends: false },
+  { backsOffHeartbeats: false, registersControllers: true, hasExactResponses: true, hidesFailedAppends: false },
+  { backsOffHeartbeats: false, registersControllers: true, hasExactResponses: true, hidesFailedAppends: true },
 ]
 
 export const NEWEST_REVISION = REVISIONS.length

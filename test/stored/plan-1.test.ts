@@ -35,6 +35,7 @@ it.each<Record<string, boolean>>([
       backsOffHeartbeats: switches['backsOffHeartbeats'] === true,
       registersControllers: switches['controllerRegistration'] === true,
       hasExactResponses: switches['exactResponses'] === true,
+      hidesFailedAppends: false,
     })
   }
 })

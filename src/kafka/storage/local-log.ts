@@ -22,6 +22,8 @@ export interface LocalLogOptions {
   readonly segments: SegmentList
   readonly endOffset: number
   readonly recoveryPoint: number
+  /** False in older revisions of the cluster. */
+  readonly hidesFailedAppends: boolean
 }
 
 export class LocalLog {
@@ -35,6 +37,7 @@ export class LocalLog {
   private endPosition: number | undefined = undefined
   /** All records below this offset are durable. */
   private durableEnd: number
+  private readonly hidesFailedAppends: boolean
   private readonly env: Env
   private readonly directory: string
   private readonly config: () => TopicConfig
@@ -49,6 +52,7 @@ export class LocalLog {
     this.directory = o.directory
     this.config = o.config
     this.segments = o.segments
+    this.hidesFailedAppends = o.hidesFailedAppends
     this.end = o.endOffset
     this.durableEnd = o.recoveryPoint
   }
@@ -96,7 +100,7 @@ export class LocalLog {
   append(bytes: Uint8Array, headers: readonly BatchHeader[], writes: IndexWrites | undefined): void {
     const { lastOffset } = headers.at(-1)!
     const { active } = this.segments
-    this.endPosition ??= active.size
+    if (this.hidesFailedAppends) this.endPosition ??= active.size
     active.append(bytes, lastOffset, writes)
     this.endPosition = undefined
     this.end = lastOffset + 1

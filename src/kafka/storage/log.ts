@@ -11,6 +11,7 @@
  */
 import { invariant } from '../../base/assert.ts'
 import type { Task } from '../../base/task.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { TopicConfig } from '../../config/topic.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
@@ -104,6 +105,7 @@ export class Log {
       segments: loaded.segments,
       endOffset: loaded.logEndOffset,
       recoveryPoint: Math.max(loaded.recoveryPoint, loaded.logStartOffset),
+      hidesFailedAppends: behaviourOf(options.server).hidesFailedAppends,
     })
     this.producers = new LogProducers(env, options.config, this.local, loaded.producers, this.observer)
     this.appender = new LogAppender(this, { local: this.local, config: options.config, observer: this.observer })

@@ -78,6 +78,12 @@ describe('a failed write to the offset or time index', () => {
     expect(offsetsRead()).toEqual([0, 1, 1])
   })
 
+  it('shows the batch to readers at once in a plan of revision 6', () => {
+    const { log } = afterFailure('.index', 'b', { ...EVERY_BATCH, server: { revision: 6 } })
+    const bytes = log.read(0, 10_000, log.logEndOffset, true)
+    expect(batchPositions(bytes).map(at => baseOffsetOf(bytes, at))).toEqual([0, 1])
+  })
+
   it('leaves the batch beyond the log end, so that readers get it in place of the next one', () => {
     const { env, log } = afterFailure('.index')
     expect(env.observed('index-write-failed')).toMatchObject([{ index: 'offset', offset: 1 }])

@@ -917,7 +917,7 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     "plan": "known-failed-index-repeats-offsets",
     "anomalies": [
       "inconsistent-offsets",
-      "producer-state-mismatch"
+      "vanished-read"
     ]
   },
   "failed-index-loses-abort": {
