@@ -90,6 +90,34 @@ export function checkCalls(calls: readonly ApiCall[], promise: ApiPromise, conte
   }
 }
 
+/**
+ * `checkCalls` stops at the first violation of a promise in each key. This checks such a key again, with an unknown
+ * outcome for each impossible call, until no violation is left.
+ */
+export function checkAllCalls(
+  calls: readonly ApiCall[],
+  promise: ApiPromise,
+  context: CheckContext,
+): ReturnType<typeof checkCalls> {
+  const first = checkCalls(calls, promise, context)
+  const impossible = new Set(first.findings.map(({ evidence }) => evidence.id))
+  const keys = new Set(first.findings.map(({ evidence }) => evidence.key))
+  if (!calls.some(call => impossible.has(call.id) && call.completed.type !== 'info')) return first
+  // A process has no further operation after an `info`, so each of these calls gets a process of its own.
+  let process = Math.max(...calls.map(({ invoked }) => Number(invoked.process)))
+  const withUnknownOutcome = (call: ApiCall): ApiCall => ({
+    ...call,
+    invoked: { ...call.invoked, process: ++process },
+    completed: { ...call.completed, process, type: 'info' },
+    result: undefined,
+  })
+  const rest = calls
+    .filter(({ key }) => keys.has(key))
+    .map(one => (impossible.has(one.id) ? withUnknownOutcome(one) : one))
+  const later = checkAllCalls(rest, promise, context)
+  return { findings: [...first.findings, ...later.findings], ...firstReason([first, later]) }
+}
+
 /** At most one finding for each key. */
 function itemFindings(calls: readonly ApiCall[], { consistency }: ApiPromise): readonly CallFinding[] {
   const isLinearizable = consistency.includes('linearizable')

@@ -5,6 +5,7 @@
  */
 import { type ApiCall, hasStatus, isOk, precedes } from '../../../checkers/consistency/calls.ts'
 import {
+  checkAllCalls,
   checkCalls,
   dataTypeOf,
   readsByKey,
@@ -22,6 +23,7 @@ import type { Check } from './check.ts'
 import { shownBody } from '../hosting/shown-body.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 import type { InputRecord } from '../record/service-record.ts'
+import { expectsFailures } from '../../config/expected-failure.ts'
 
 const MAX_SHOWN_LENGTH = 300
 /**
@@ -40,9 +42,10 @@ export const checkApi: Check = ({ definition, run, context, trial: { input }, re
   const skipped = coded('calls-untested', whyOperationIsSkipped([...calls, ...baseline], input))
   if (calls.length === 0) return { whyPartlyChecked: skipped }
   const unreadable = coded('calls-untested', whyNoReadSeesWrites(api, [calls, baseline], input))
+  const check = expectsFailures(definition) ? checkAllCalls : checkCalls
   const { findings, ...checkerResult } = unreadable
     ? { findings: [], ...unreadable }
-    : api.ofUser('the model', () => checkCalls(calls, api, context))
+    : api.ofUser('the model', () => check(calls, api, context))
   const isShrunk = calls.filter(({ final }) => !final).length < Math.min(MIN_UNSHRUNK_CALLS, fewestCalls)
   const unknown =
     reasonIn(checkerResult) ??

@@ -11,7 +11,7 @@ import { findUnnamedRefusal } from './baseline/refused-input.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from './observation/observation.ts'
-import { checkIds } from './ids/check-ids.ts'
+import { type CheckedStep, checkIds } from './ids/check-ids.ts'
 import { compareState } from './state/compare-state.ts'
 import { withUnlistedSinks } from './state/unlisted-sinks.ts'
 import type { IdExemptions, ServiceComparison } from './comparison.ts'
@@ -113,13 +113,36 @@ function referencesFor(compared: ComparedTrial, baselineRun: RunObservation, exe
   return new TrialReferences(trial, runs, selection, baselineRun)
 }
 
-/** A repeat that may be an expected failure must not hide what its step has done to the other sinks. */
-function rowsLeftOut(failures: readonly UserFinding[], sinks: Sinks, mayBeExpected: boolean) {
+/** A repeat or a partial loss that may be an expected failure must not hide what its step has done to other sinks. */
+function rowsLeftOut(failures: readonly UserFinding[], steps: readonly CheckedStep[], sinks: Sinks) {
+  const mayBeExpected = sinks.expectsFailures
+  const lost = reportedSteps(failures.filter(({ anomaly }) => mayBeExpected && anomaly === 'never-handled'))
   const ofRepeats = failures.filter(({ anomaly }) => mayBeExpected && anomaly === 'handled-twice')
   return {
     reported: reportedSteps(failures.filter(one => !ofRepeats.includes(one))),
     repeats: ofRepeats.map(serviceEvidence).map(({ id, place }) => ({ id: id!, sink: sinks.endpointOf(place!) })),
+    losses: new Map(steps.filter(({ id }) => lost.has(id)).map(step => [step.id, completeSinksOf(step)])),
   }
+}
+
+const completeSinksOf = ({ results, intermediate, missed }: CheckedStep): readonly string[] =>
+  [...results, ...intermediate].flatMap(([sink, [effect]]) =>
+    missed.includes(sink) ? [] : (effect?.seeded?.sink ?? sink),
+  )
+
+/** One violation fails the trial and saves the runs with other timing, unless it may be an expected failure. */
+async function findWithoutFaults(
+  steps: readonly CheckedStep[],
+  references: TrialReferences,
+  { definition, sinks }: ComparedTrial,
+): Promise<Pick<ServiceComparison, 'serialViolations' | 'baselineLoss'>> {
+  const violations = await findSerialViolations(steps, references, sinks, definition.allowed)
+  if (violations.length > 0 && !sinks.expectsFailures) return { serialViolations: violations }
+  const byTiming = await findTimingLosses(steps, references, sinks, definition)
+  const further = (byTiming.serialViolations ?? []).filter(
+    ({ id, sink }) => !violations.some(one => one.id === id && one.sink === sink && one.effects === 0),
+  )
+  return violations.length === 0 ? byTiming : { ...byTiming, serialViolations: [...violations, ...further] }
 }
 
 /** Makes the comparisons that depend on the exemptions, and leaves out those that `stateCheck` does not ask for. */
@@ -149,12 +172,8 @@ async function compareWith(
   const idComparison: Mutable<ServiceComparison> = { baseline, exceptions: exemptions }
   if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
   if (unnamed !== undefined) idComparison.unnamedDeadLetter = unnamed
-  if (stateCheck !== 'unconfirmed-ids') {
-    const steps = checkIds(trial, idComparison, sinks)
-    const violations = await findSerialViolations(steps, references, sinks, allowed)
-    if (violations.length > 0) idComparison.serialViolations = violations
-    else Object.assign(idComparison, await findTimingLosses(steps, references, sinks, definition))
-  }
+  if (stateCheck !== 'unconfirmed-ids')
+    Object.assign(idComparison, await findWithoutFaults(checkIds(trial, idComparison, sinks), references, compared))
   if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return idComparison
   const checkedRun = checkedRunOf(definition, trial, idComparison)
   const { steps: checkedSteps } = checkedRun
@@ -168,11 +187,11 @@ async function compareWith(
   // A known bug may yet excuse these findings, so the results of all other steps are still compared.
   const failures = findings.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP && !allowed.includes(anomaly))
   const mayBeExpected = expectsFailures(definition)
-  const { reported, repeats } = rowsLeftOut(failures, sinks, mayBeExpected)
+  const leftOut = rowsLeftOut(failures, checkedSteps, sinks)
   const isFull = stateCheck === 'full'
   // Each further reference run of real processes would delay the report of a failure by seconds.
-  const seeksExplanations = isFull && (reported.size === 0 || mayBeExpected || trial.realTime === undefined)
-  const state = await compareState(references, sinks, definition, { seeksExplanations, reported, repeats })
+  const seeksExplanations = isFull && (leftOut.reported.size === 0 || mayBeExpected || trial.realTime === undefined)
+  const state = await compareState(references, sinks, definition, { seeksExplanations, ...leftOut })
   const differs = seeksExplanations && (state.differences[0] ?? state.unknown) !== undefined
   const withLate = differs ? await withLateDeadLettersWithoutId(exemptions, references, sinks) : undefined
   if (withLate !== undefined) return compareWith(withLate, references, compared, stateCheck)

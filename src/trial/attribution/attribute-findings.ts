@@ -59,11 +59,12 @@ export async function runAttributed(
   options: AttributedRunOptions,
 ): Promise<TrialResult> {
   const { trace: _trace, observers: _observers, ...withoutObservers } = options
+  const withoutExpected = (ran: Plan, result: TrialResult) => withExpectedFailures(ran, workload, result, options)
   // Secrets are masked last, so that they cannot change what a finding is attributed to.
   const result = await runMasked(plan, workload, options, async given =>
-    attributeRun(await runObserved(plan, workload, given), workload, withoutObservers),
+    attributeRun(await runObserved(plan, workload, { ...given, withoutExpected }), workload, withoutObservers),
   )
-  return withExpectedFailures(plan, workload, result, options)
+  return withoutExpected(plan, result)
 }
 
 /** Marks the findings of a run that has ended. `seen`: what a MechanismRecorder saw in it. */

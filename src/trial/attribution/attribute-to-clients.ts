@@ -25,12 +25,15 @@ export async function attributeToClients(
   })
   const told = (outcome: string): string =>
     `${stall.contradiction} Without the fault that silenced the connection the plan ${outcome}.`
-  const failure = firstBad(without)
+  const expected = without.expected?.map(({ finding }) => finding) ?? []
+  // A stall that is expected also shows that the services hang by themselves.
+  const failure = expected.find(({ anomaly }) => anomaly === stall.anomaly) ?? firstBad(without)
+  const passes = told(expected.length === 0 ? 'passes' : 'has only expected failures')
   // A failure of the servers alone says nothing about the services.
   if (failure !== undefined && failure.isClusterBug !== true)
     return replace(result, stall, { ...stall, contradiction: told(`fails, too (${failure.anomaly})`) })
   if (without.verdict === 'valid' && without.drained)
-    return replace(result, stall, { ...stall, status: 'known', known, contradiction: told('passes') })
+    return replace(result, stall, { ...stall, status: 'known', known, contradiction: passes })
   const reason =
     `${stall.title} A known bug of ${known.fix} may be the cause, but without the fault that silenced its ` +
     'connection the plan neither passes nor fails'

@@ -9,6 +9,9 @@ import type { TrialResult } from '../trial-result.ts'
 import { isError } from '../../base/runtime/built-ins.ts'
 import { isAsync } from '../../config/workload-kind.ts'
 
+/** The runs whose results are not masked yet. One may start another, which must not forget its credentials. */
+let openRuns = 0
+
 export async function runMasked<Options extends RunOptions>(
   plan: Plan,
   workload: Workload,
@@ -17,14 +20,14 @@ export async function runMasked<Options extends RunOptions>(
 ): Promise<TrialResult> {
   // Only users' code reads files.
   if (!isAsync(workload)) return run(options)
-  forgetOldCredentials()
+  if (openRuns++ === 0) forgetOldCredentials()
   return withMaskedErrors(plan, workload, async () => {
     const result = await run({ ...options, observers: (options.observers ?? []).map(maskedObserver) })
     // The other fields hold only what the simulator has named, and runs are compared and repeated by them.
     const { results, findings, history } = result
     noteOperationNames(history.map(({ f }) => f))
     return { ...result, ...maskedSentences({ results, findings }), history: masked(history) }
-  })
+  }).finally(() => openRuns--)
 }
 
 export async function withMaskedErrors<T>(plan: Plan, workload: Workload, run: () => Promise<T>): Promise<T> {

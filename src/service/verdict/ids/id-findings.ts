@@ -79,7 +79,26 @@ export function idFindings(checkedRun: CheckedRun): readonly UserFinding[] {
       keepsAllRecords && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
   )
   const repeats = [...repeatFindings(checkedRun, { isAllowed: false }), ...repeatedWithoutFaults(checkedRun)]
-  return [...losses, ...reusedKeyFindings(checkedRun), ...repeats, ...uncommitted.map(handledUncommitted)]
+  return [
+    ...losses,
+    ...furtherLosses(checkedRun, handled),
+    ...reusedKeyFindings(checkedRun),
+    ...repeats,
+    ...uncommitted.map(handledUncommitted),
+  ]
+}
+
+/** That a step misses one sink even without faults may be an expected failure, and must not hide its loss in another. */
+function furtherLosses(checkedRun: CheckedRun, handled: string): readonly UserFinding[] {
+  const { run, comparison, sinks } = checkedRun
+  const violations = comparison.serialViolations?.filter(({ effects }) => effects === 0) ?? []
+  if (!sinks.expectsFailures || violations.length === 0) return []
+  return checkIds(run, { ...comparison, serialViolations: [] }, sinks).flatMap(step => {
+    const known = violations.flatMap(({ id, sink }) => (id === step.id ? sink : []))
+    const rest = { ...step, missed: step.missed.filter(sink => !known.includes(sink)) }
+    if (known.length === 0 || step.outcome !== 'lost' || rest.missed.length === 0) return []
+    return (step.request === undefined ? lostRecord(rest, checkedRun, handled) : lostRequest(rest, checkedRun)) ?? []
+  })
 }
 
 /**

@@ -180,11 +180,12 @@ async function findRepeated(
     }
   }
   await search(await references.runs.baseline(), relayed)
-  if (references.shared || violations.size > 0) return [...violations.values()]
+  if (references.shared || (violations.size > 0 && !sinks.expectsFailures)) return [...violations.values()]
   const quick = await references.cheapest()
   const isSuspect = ([sink, repeats]: readonly [string, ReadonlyMap<number, number>]): boolean =>
     !relayed.has(sink) && checked.some(step => (repeats.get(step.id) ?? 1) > (timesOf(step, sink) ?? 1))
-  if (isFailedRun(quick) || ![...(await repeatsIn(quick, references, sinks))].some(isSuspect)) return []
+  if (isFailedRun(quick) || ![...(await repeatsIn(quick, references, sinks))].some(isSuspect))
+    return [...violations.values()]
   const patient = await patientRun(references)
   if (!isFailedRun(patient))
     await search(patient, new Set([...relayed, ...(await relayedSinks(patient, references.runs, sinks))]))

@@ -68,9 +68,12 @@ export async function findTimingLosses(
   }
 
   const distinct = groupBy(found.filter(isChecked), ({ id, sink }) => `${id} ${sink}`)
-  if (distinct.size > 0) return { serialViolations: [...distinct.values()].map(([first]) => first!) }
-  const [loss] = [...byPauses, ...byOvertaking]
-  return loss === undefined ? {} : { baselineLoss: loss }
+  const serialViolations = [...distinct.values()].map(([first]) => first!)
+  // A violation that may be an expected failure does not stand for a loss in another sink.
+  const baselineLoss = [...byPauses, ...byOvertaking].find(
+    ({ sink }) => !serialViolations.some(one => one.sink === sink || !sinks.expectsFailures),
+  )
+  return { ...(distinct.size > 0 && { serialViolations }), ...(baselineLoss && { baselineLoss }) }
 }
 
 /** Returns why a trial is unknown whose own input does not show a loss that the input of the baseline has shown. */

@@ -42,6 +42,8 @@ interface ComparisonOptions {
   readonly reported?: ReadonlySet<number>
   /** The sink of each repeat that the id check has reported. If the step is not in `reported`, only this row is left out. */
   readonly repeats?: readonly { readonly id: number; readonly sink: string }[]
+  /** By lost step, the sinks in which it has its results all the same. Its rows there are compared. */
+  readonly losses?: ComparedState['losses']
   /** If false, a loss is reported even if the definition allows it. */
   readonly acceptsLoss?: boolean
 }
@@ -76,6 +78,7 @@ class StateComparison implements ComparedState {
   readonly allowed: readonly string[]
   private readonly acceptsLoss: boolean
   private readonly repeats: NonNullable<ComparisonOptions['repeats']>
+  readonly losses: ComparedState['losses']
   readonly hasFindings: boolean
   hasAllowedLoss = false
   readonly comparer: SinkComparer
@@ -95,7 +98,7 @@ class StateComparison implements ComparedState {
     sinks: Sinks,
     definition: ResolvedService,
     runs: { readonly baseline: RunObservation; readonly first: RunObservation },
-    { acceptsLoss = true, reported = new Set(), repeats = [] }: ComparisonOptions,
+    { acceptsLoss = true, reported = new Set(), repeats = [], losses = new Map() }: ComparisonOptions,
   ) {
     const { allowed } = definition
     const { trial, selection } = references
@@ -104,6 +107,7 @@ class StateComparison implements ComparedState {
     this.allowed = allowed
     this.acceptsLoss = acceptsLoss
     this.repeats = repeats
+    this.losses = losses
     this.hasFindings = reported.size > 0 && !expectsFailures(definition)
     this.comparer = new SinkComparer(sinks, trial, runs.baseline, allowed)
     this.baseline = runs.baseline
@@ -359,16 +363,14 @@ class StateComparison implements ComparedState {
       idle && this.isWritten(sink, idle) ? comparer.comparedRowsOf(idle, sink).map(signatureOf) : [],
     )
     const behaviour = this.behaviourOf(sink)
+    const isExcused = (id: number): boolean =>
+      this.repeats.some(one => one.id === id && one.sink === sink) ||
+      (this.excusedIds.has(id) && this.losses.get(id)?.includes(sink) !== true)
     return comparer.differences(sink, reference, actual).filter(difference => {
       // An excused step excuses its own row, but not a row that other steps update too, such as a total.
       const isOwnRow = difference.kind !== 'changed' || behaviour.changes?.hasSharedRows !== true
-      if (
-        isOwnRow &&
-        [...rowsOf(difference), ...(difference.keyHolders ?? [])].some(({ ids }) =>
-          ids.some(id => this.excusedIds.has(id) || this.repeats.some(one => one.id === id && one.sink === sink)),
-        )
-      )
-        return false
+      const rows = [...rowsOf(difference), ...(difference.keyHolders ?? [])]
+      if (isOwnRow && rows.some(({ ids }) => ids.some(isExcused))) return false
       if (difference.kind === 'repeated' && idleRows.has(signatureOf(difference.actual!))) return false
       // An allowed loss is tested last, because it must be remembered and counted as a risk.
       const settings = this.sinks.of(sink)

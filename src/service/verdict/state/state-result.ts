@@ -38,6 +38,8 @@ export interface ComparedState {
   readonly hasAllowedLoss: boolean
   /** The ids of the optional, reported and unchecked steps, whose rows may hold anything. */
   readonly excusedIds: ReadonlySet<number>
+  /** The exceptions to `excusedIds`: by step whose loss may be expected, the sinks that have its results. */
+  readonly losses: ReadonlyMap<number, readonly string[]>
   readonly baseline: RunObservation
   /** The trial, or its repetition with a longer wait. */
   readonly actual: RunObservation
@@ -109,7 +111,7 @@ function classify(state: ComparedState, suspects: Suspects) {
   const { selection, cachedTopics } = state.references
   const inOtherOrders = [...state.inOtherOrders]
   const withOtherSteps = [...state.withOtherSteps]
-  const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
+  const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps, lost: new Set(state.losses.keys()) }
   const differing = [...suspects].map(([sink, rowDifferences]) => {
     const hasDoubtfulExplanation = withOtherSteps.some(
       run => plausibilityOf(run, sink, state) === 'doubtful' && state.differencesFrom(run, sink).length === 0,

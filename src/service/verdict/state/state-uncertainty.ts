@@ -28,6 +28,8 @@ export interface ComparedRuns {
   readonly inOtherOrders: readonly RunObservation[]
   /** The reference runs that got another selection of the failed steps. */
   readonly withOtherSteps: readonly RunObservation[]
+  /** The steps whose loss may be an expected failure. That they are half done does not excuse their own rows. */
+  readonly lost?: ReadonlySet<number>
   differences(expected: RunObservation, actual: RunObservation): readonly RowDifference[]
 }
 
@@ -52,8 +54,10 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
     selection.optional.has(id) && !(isAttributed && hasAllWrites(id, trial, reference)) ? id : [],
   )
   // If every write names its step, the steps that were left out have certainly had no effect.
-  const effectsOfFailedSteps = isAttributed ? [] : withOtherSteps.flatMap(run => differences(reference, run))
-  const rowsOfFailedSteps = new Set(effectsOfFailedSteps.map(({ expected }) => expected && signatureOf(expected)))
+  const effectsOfFailedSteps = (isAttributed ? [] : withOtherSteps).map(run => ({
+    sent: new Set(run.steps.map(({ id }) => id)),
+    rows: new Set(differences(reference, run).map(({ expected }) => expected && signatureOf(expected))),
+  }))
   const pending = pendingSteps(trial, reference)
   const isGuessed = hasGuessedDeadLetter(runs)
   return difference => {
@@ -62,8 +66,13 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
       ids.some(id => writers.length === 0 || writers.includes(id))
     if (difference.kind !== 'repeated' && mayHaveWritten(pending)) return 'work-pending'
     if (isGuessed(difference)) return 'indeterminate-step'
-    if (mayHaveWritten(halfDone) || rowsOfFailedSteps.has(difference.expected && signatureOf(difference.expected)))
-      return 'indeterminate-step'
+    // A lost step whose id is in the row has taken effect there.
+    const owners = difference.actual?.ids.filter(id => runs.lost?.has(id)) ?? []
+    const row = difference.expected && signatureOf(difference.expected)
+    const isOfFailedStep = effectsOfFailedSteps.some(
+      ({ sent, rows }) => rows.has(row) && owners.every(id => sent.has(id)),
+    )
+    if (isOfFailedStep || mayHaveWritten(halfDone.filter(id => !owners.includes(id)))) return 'indeterminate-step'
     const isRightInSomeOrder = keysInOtherOrders.some(found => !found.has(differenceKey(difference)))
     return isRightInSomeOrder || (!isAttributed && dependsOnOrder(difference)) ? 'order-unknown' : undefined
   }

@@ -1,6 +1,7 @@
 /** An API passes only if a read could have contradicted a write. These tests give the verdict its calls directly. */
 import { expect, it } from 'vitest'
 import { callsIn } from '../../../../checkers/consistency/calls.ts'
+import type { ExpectedFailure } from '../../../../src/config/expected-failure.ts'
 import type { Operation } from '../../../../src/history/operation.ts'
 import type { ApiDefinition } from '../../../../src/service/hosting/api/definition.ts'
 import { copyOf } from '../../../../src/service/hosting/api/item-addresses.ts'
@@ -27,11 +28,16 @@ function callsOf(text: string) {
   return callsIn(history)
 }
 
-function verdictOf(calls: string, baseline: string, more: Partial<ApiDefinition> = {}) {
+function verdictOf(
+  calls: string,
+  baseline: string,
+  more: Partial<ApiDefinition> = {},
+  expectedFailures: readonly ExpectedFailure[] = [],
+) {
   const operations = { ...REGISTER.operations, read: { ...REGISTER.operations.read, outcome: () => undefined } }
   const api = { ...REGISTER, operations, consistency: 'linearizable', ...more } as const
   return checkApi({
-    definition: resolveService({ name: 'notes', feeds: [], api }),
+    definition: resolveService({ name: 'notes', feeds: [], api, expectedFailures }),
     run: { calls: callsOf(calls) },
     context: { guarantees: {} },
     trial: serviceRecordOf(newServiceState()),
@@ -61,6 +67,18 @@ it.each([
   ['items that stay only without faults', 'nonlinearizable', 'w:1 w:2 r:2 0:null', 'w:1 w:2 0:1'],
 ])('a trial with %s is %s', (_, expected, calls, baseline) => {
   expect(outcomeOf(calls, baseline)).toBe(expected)
+})
+
+it.each([
+  ['linearizable', 'w:1 w:2 r:1 r:2 w:3 r:3', [2]],
+  ['linearizable', 'w:1 w:2 r:1 r:2 w:3 r:null', [2, 5]],
+  ['linearizable', 'w:1 w:2 w:3 r:3 0:null 1:null', [4, 5]],
+  ['read-your-writes', 'w:1 w:2 r:1 r:2 w:3 r:null', [2, 5]],
+] as const)('with expected failures, finds each call that is not %s in %s', (consistency, calls, ids) => {
+  const { findings } = verdictOf(calls, '', { consistency, keepsItems: true }, [
+    { anomaly: 'nonlinearizable', reason: 'SHOP-7' },
+  ])
+  expect(findings).toMatchObject(ids.map(id => ({ evidence: { id } })))
 })
 
 it('counts a discarded 404 as a stale read', () => {

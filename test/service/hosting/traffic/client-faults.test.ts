@@ -7,12 +7,12 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { ApiKey } from '../../../../src/kafka/protocol/api-keys.ts'
 import { buildEndTxnMarker } from '../../../../src/kafka/protocol/records/control-records.ts'
 import { buildBatch, stampOffsets } from '../../../../src/kafka/protocol/records/record-batch.ts'
-import { runTrial } from '../../../../src/trial/run-plan.ts'
+import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { abortedIds } from '../../../../src/service/hosting/traffic/aborted-records.ts'
 import { LONG } from '../../../long.ts'
 
 /** Runs a copier whose connections go silent at its second send. */
-function runSilenced(more: Partial<ServiceDefinition>) {
+function runSilenced(more: Partial<ServiceDefinition>, settleUs = 60_000_000) {
   const workload = defineService({
     name: 'copier',
     entry: '../../programs/copier.cjs',
@@ -34,8 +34,8 @@ function runSilenced(more: Partial<ServiceDefinition>) {
     const { waitsLong: _, ...run } = operation
     return run
   })
-  const timing = { ...calm.timing, settleUs: 60_000_000 }
-  return runTrial({ ...calm, operations, faults: [silence], timing }, workload)
+  const timing = { ...calm.timing, settleUs }
+  return runAttributed({ ...calm, operations, faults: [silence], timing }, workload, {})
 }
 
 it('does not blame a service when kafkajs keeps a connection that has gone silent', LONG, async () => {
@@ -45,6 +45,15 @@ it('does not blame a service when kafkajs keeps a connection that has gone silen
   ])
   expect(findings[0]!.contradiction).toContain('a connection that has gone silent')
   expect(verdict).toBe('valid')
+})
+
+it('does not blame a service for a silent connection beside an expected failure', LONG, async () => {
+  const check = () => [{ anomaly: 'old-bug', title: 'The bills lack a tax.' }]
+  const expectedFailures = [{ anomaly: 'old-bug', message: 'lack a tax', reason: 'SHOP-7' }]
+  // A service with a check always waits for late work.
+  const { verdict, findings, expected } = await runSilenced({ check, expectedFailures }, 800_000_000)
+  expect(findings).toMatchObject([{ anomaly: 'no-progress', status: 'known' }])
+  expect([verdict, expected?.length]).toEqual(['valid', 1])
 })
 
 it.each(['hangs', 'drops-late'])(
