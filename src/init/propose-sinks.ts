@@ -11,7 +11,7 @@ import { without } from '../base/without.ts'
 import type { SinkDefinition } from '../service/definition/definition.ts'
 import { withoutCredentials } from '../service/definition/sinks.ts'
 import { idsIn, withoutIds } from '../service/side-effects.ts'
-import { namesDeadLetters, suggestsDeadLetters } from '../base/names/dead-letter-names.ts'
+import { mayHoldRefusals, namesDeadLetters, suggestsDeadLetters } from '../base/names/dead-letter-names.ts'
 import { deadLetterTablesIn, deadLetterTopicsIn, topicSettingsIn } from './dead-letters.ts'
 import type { Draft, Observed, ObservedRecord } from './draft.ts'
 import { loginsIn } from './logins.ts'
@@ -58,8 +58,10 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const ends = evidence.results
     .filter(sink => !(isTopic(sink) && namesDeadLetters(sink)) && ![...logins, ...possibleLogins].includes(sink))
     .map(entryOf)
-  // A topic such as `orders.rejected` is a result only beside one that shows that the service accepts some records.
-  const isRejected = ends.every(sink => isTopic(sink) && suggestsDeadLetters(sink)) && !reads.every(suggestsDeadLetters)
+  // A sink such as `orders.rejected` is a result only if the service accepts some records.
+  const { records = [] } = observed ?? {}
+  const areAllRefused = records.length > 0 && records.every(record => sinksOf(record).some(mayHoldRefusals))
+  const isRejected = (areAllRefused || ends.every(mayHoldRefusals)) && !reads.every(suggestsDeadLetters)
   const results = isRejected ? [] : ends
   // A topic such as `payment.failed` that the service reads is an ordinary input.
   const deadLetters = candidates(draft, evidence, reads).filter(sink =>
@@ -102,7 +104,7 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const reached = [...(observed?.written ?? []), ...(observed?.process?.writes.map(topicSink) ?? [])].map(entryOf)
   const rejections = [
     ...failures.map(entryOf),
-    ...(isRejected ? ends : []),
+    ...(isRejected ? ends.filter(mayHoldRefusals) : []),
     ...reached.filter(sink => deadLetters.includes(sink)),
   ]
   const rejectingSinks = [...new Set(rejections)].filter(

@@ -37,14 +37,23 @@ it('proposes empty sinks for dead letters, from the source, the migrations and t
     'index.js': `${CONSUMER}; send({ topic: 'orders.rejected' }); send({ topic: topic + '-dlq' })`,
     'sql/1.sql': 'CREATE TABLE IF NOT EXISTS shop.failed_orders (); CREATE TABLE errors (); CREATE TABLE rates ()',
   }
-  const seen = { written: ['table shop.errors'], tables: ['table parked', 'table rates'] }
+  const seen = { written: ['table bills', 'table shop.errors'], tables: ['table parked', 'table rates'] }
   expect(proposed(seen, { postgres: { migrations: ['sql'], extensions: [] } }, files)).toEqual({
+    'table bills': 'result',
     'table shop.errors': 'result',
     'table failed_orders': 'proposed dead-letter',
     'table parked': 'proposed dead-letter',
     'topic orders-dlq': 'dead-letter',
     'topic orders.rejected': 'proposed dead-letter',
   })
+})
+
+it('lists no result if every record reaches a table of rejections', () => {
+  const records = [
+    { sideEffects: [{ sink: 'table rejected_records', text: '1000001' }] },
+  ] as unknown as Observed['records']
+  const written = ['table progress', 'table rejected_records']
+  expect(proposed({ records, written })).toEqual({ 'table rejected_records': 'proposed dead-letter' })
 })
 
 it('takes dead-letter topics from where a topic stands, in the source, the settings and the requests', () => {

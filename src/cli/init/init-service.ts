@@ -171,7 +171,8 @@ const withoutTrial = ({ lacks }: LearnedService, isTried: boolean) => ({
 async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, output: CliOutput) {
   const run = async (draft: Draft): Promise<TriedService> => {
     tellTry(output, `${learned.service.name}: a whole trial without faults`)
-    const workload = await workloadOf(draft, place)
+    // The check that keeps a rejecting service from passing would hide the trial's own reason.
+    const workload = await workloadOf({ ...draft, rejectingSinks: [] }, place)
     writeConfig(place.file, configText(draft, place.root, place.here, place.metadata), false)
     return tryService(workload, place.metadata)
   }

@@ -113,10 +113,23 @@ describe('a listed result', () => {
 
 it.each<[string, Handler, string | undefined]>([
   ['orders.rejected', () => {}, 'sink-role-needed'],
-  ['orders.rejected', bills, undefined],
+  ['orders.rejected', bills, 'sink-role-needed'],
   ['orders.DLT', bills, 'sink-role-needed'],
 ])('the result %s needs a stated role if it may hold refusals: case %#', async (topic, more, code) => {
   const handle: Handler = (one, world) => (more(one, world), world.send(topic, one.id))
   expect((await whyOf({ handle, sinks: { [`topic ${topic}`]: {} } }))?.reasonCode).toBe(code)
   expect(await outcomeOf({ handle, sinks: { [`topic ${topic}`]: { role: 'result' } } }, [0])).toBe('valid')
+})
+
+it('a table of rejections needs a stated role if all records reach it, although their offsets are stored', async () => {
+  const rejecting =
+    (isRejected: (n: number) => boolean): Handler =>
+    ({ id, n }, world) => {
+      world.put(isRejected(n) ? 'rejected_records' : 'bills', { key: id })
+      world.put('progress', { key: 'orders', next: n })
+    }
+  const handle = rejecting(() => true)
+  expect(await whyOf({ handle })).toMatchObject(unknown('sink-role-needed', 'table rejected_records'))
+  expect(await outcomeOf({ handle, sinks: { 'table rejected_records': { role: 'result' } } }, [0])).toBe('valid')
+  expect(await whyOf({ handle: rejecting(n => n % 2 === 0) })).toBeUndefined()
 })

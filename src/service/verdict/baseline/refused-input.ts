@@ -3,7 +3,7 @@
  * run refuses the same input, so no comparison would show that a typo has turned every refund into a dead letter.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { namesDeadLetters, suggestsDeadLetters } from '../../../base/names/dead-letter-names.ts'
+import { mayHoldRefusals, namesDeadLetters, suggestsDeadLetters } from '../../../base/names/dead-letter-names.ts'
 import { parseSink, sinkName } from '../../../base/names/sink-name.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
@@ -141,7 +141,7 @@ export const hasDefinedInput = ({ hasConditions, steps }: RunObservation): boole
   hasConditions !== true && !steps.some(({ isVaried }) => isVaried)
 
 /**
- * Finds a topic that counts as a result only by default, but may hold refusals. No run can tell the two apart, because
+ * Finds a sink that counts as a result only by default, but may hold refusals. No run can tell the two apart, because
  * a dead letter has the id of its input, as a result does.
  */
 export function doubtfulResult(
@@ -166,13 +166,15 @@ export function doubtfulResult(
     )
   }
   const isDoubtful = (sink: string): boolean =>
-    isTopic(sink) && suggestsDeadLetters(sink) && !statedResults.includes(sink)
+    mayHoldRefusals(sink) && !statedResults.includes(sinks.of(sink).entry ?? sink)
   for (const [source, steps] of bySource(locateSteps(run, sinks))) {
     const results = [...new Set(steps.flatMap(step => [...step.results.keys()]))]
     const hasOthers = run.writes.some(({ sink }) => sinks.of(sink).role === 'result' && !isDoubtful(sink))
-    // A topic such as `payment.failed` is an ordinary result beside others, or of a service that reads such a topic.
-    const isOnlyResult = !hasOthers && !suggestsDeadLetters(source)
-    const sink = results.filter(isDoubtful).find(topic => isOnlyResult || namesDeadLetters(topic))
+    // The other results may be only an inbox or stored offsets, which a refused record changes too.
+    const areAllRefused = steps.every(step => [...step.results.keys()].some(isDoubtful))
+    // A topic such as `payment.failed` is an ordinary result of some records, or of a service that reads such a topic.
+    const isOnlyResult = (!hasOthers || areAllRefused) && !suggestsDeadLetters(source)
+    const sink = results.filter(isDoubtful).find(one => isOnlyResult || namesDeadLetters(one))
     if (sink === undefined || steps.some(({ isVaried }) => isVaried)) continue
     const where = sink in listed ? 'its entry in `sinks`' : `'${sink}' in \`sinks\``
     return problem(
