@@ -57,7 +57,7 @@ export const SUITES: readonly Program[] = [
         },
       },
     },
-    { name: 'lease-by-clock', env: {}, expected: ['duplicate-id'] },
+    { name: 'lease-by-clock', env: {}, expected: ['nonlinearizable'] },
   ),
   {
     name: 'read-barrier',
