@@ -60,9 +60,9 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
     .map(entryOf)
   // A sink such as `orders.rejected` is a result only if the service accepts some records.
   const { records = [] } = observed ?? {}
-  const areAllRefused = records.length > 0 && records.every(record => sinksOf(record).some(mayHoldRefusals))
+  const areAllRefused = records.length > 0 && records.every(one => one.isFiltered || sinksOf(one).some(mayHoldRefusals))
   const isRejected = (areAllRefused || ends.every(mayHoldRefusals)) && !reads.every(suggestsDeadLetters)
-  const results = isRejected ? [] : ends
+  const results = isRejected ? ends.filter(sink => !mayHoldRefusals(sink)) : ends
   // A topic such as `payment.failed` that the service reads is an ordinary input.
   const deadLetters = candidates(draft, evidence, reads).filter(sink =>
     isRead(sink) ? namesDeadLetters(sink) && !reads.every(namesDeadLetters) : suggestsDeadLetters(sink),
@@ -92,7 +92,9 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   propose(
     deadLetters,
     'dead-letter',
-    sink => `${sink} is named like dead letters. If it holds alerts, its role is 'bookkeeping'`,
+    sink =>
+      `${sink} is named like dead letters. If it holds alerts, its role is 'bookkeeping'` +
+      (isRejected && ends.includes(sink) ? ", and if it is a result, 'result'" : ''),
   )
   propose(unused, 'bookkeeping', sink => `without faults, ${sink} got no record, and may be for retries or alerts`)
   propose(possibleLogins.map(endpointOf), 'bookkeeping', sink => `${sink} returned a credential, as a login does`)

@@ -48,12 +48,15 @@ it('proposes empty sinks for dead letters, from the source, the migrations and t
   })
 })
 
-it('lists no result if every record reaches a table of rejections', () => {
+it('lists no table of rejections as a result if every record reaches it', () => {
   const records = [
     { sideEffects: [{ sink: 'table rejected_records', text: '1000001' }] },
   ] as unknown as Observed['records']
   const written = ['table progress', 'table rejected_records']
-  expect(proposed({ records, written })).toEqual({ 'table rejected_records': 'proposed dead-letter' })
+  expect(proposed({ records, written })).toEqual({
+    'table progress': 'result',
+    'table rejected_records': 'proposed dead-letter',
+  })
 })
 
 it('takes dead-letter topics from where a topic stands, in the source, the settings and the requests', () => {

@@ -4,7 +4,7 @@ import { wordsIn } from '../text/identifier-words.ts'
 
 const UNMISTAKABLE = /\b(?:dl[qt]s?|dead ?letter(?:s|ed|queue)?)\b/
 const SUGGESTIVE =
-  /\b(?:dead|failed|failures?|errors?|invalid|reject(?:s|ed)|poison|quarantined?|parked|undeliverable|unprocessed)\b/
+  /\b(?:dead|failed|failures?|errors?|invalid|reject(?:s|ed|ions?)|poison|quarantined?|parked|undeliverable|unprocessed)\b/
 
 export const namesDeadLetters = (name: string): boolean => UNMISTAKABLE.test(wordsIn(name).join(' '))
 

@@ -206,7 +206,7 @@ describe('the default check with `sinks`', () => {
     maxLength: 4,
   })
 
-  it('gives the same verdict whatever the sinks are named, unless it asks for the role of a topic', LONG, async () => {
+  it('gives the same verdict whatever the sinks are named, unless it asks for the role of a sink', LONG, async () => {
     const seen = new Set<string>()
     const property = fc.asyncProperty(
       fc.tuple(sink, sink, sink),
@@ -233,7 +233,7 @@ describe('the default check with `sinks`', () => {
         seen.add(expected)
         const { outcome, baseline } = await verdictOf(modelWith(renamed), trial)
         const asksForRole = baseline.problem?.code === 'sink-role-needed' && outcome === 'unknown'
-        if (asksForRole) expect(all).toContainEqual({ kind: 'topic', role: undefined })
+        if (asksForRole) expect(all).toContainEqual({ kind: expect.stringMatching(/topic|table/), role: undefined })
         else expect(outcome).toBe(expected)
       },
     )

@@ -140,6 +140,10 @@ export async function findUnnamedRefusal(
 export const hasDefinedInput = ({ hasConditions, steps }: RunObservation): boolean =>
   hasConditions !== true && !steps.some(({ isVaried }) => isVaried)
 
+/** The changed columns of a seeded row count as their table. */
+const resultsOf = ({ results }: LocatedStep): readonly string[] =>
+  [...results].map(([sink, [effect]]) => effect?.seeded?.sink ?? sink)
+
 /**
  * Finds a sink that counts as a result only by default, but may hold refusals. No run can tell the two apart, because
  * a dead letter has the id of its input, as a result does.
@@ -168,10 +172,10 @@ export function doubtfulResult(
   const isDoubtful = (sink: string): boolean =>
     mayHoldRefusals(sink) && !statedResults.includes(sinks.of(sink).entry ?? sink)
   for (const [source, steps] of bySource(locateSteps(run, sinks))) {
-    const results = [...new Set(steps.flatMap(step => [...step.results.keys()]))]
+    const results = [...new Set(steps.flatMap(resultsOf))]
     const hasOthers = run.writes.some(({ sink }) => sinks.of(sink).role === 'result' && !isDoubtful(sink))
     // The other results may be only an inbox or stored offsets, which a refused record changes too.
-    const areAllRefused = steps.every(step => [...step.results.keys()].some(isDoubtful))
+    const areAllRefused = steps.every(step => step.mayBeFiltered === true || resultsOf(step).some(isDoubtful))
     // A topic such as `payment.failed` is an ordinary result of some records, or of a service that reads such a topic.
     const isOnlyResult = (!hasOthers || areAllRefused) && !suggestsDeadLetters(source)
     const sink = results.filter(isDoubtful).find(one => isOnlyResult || namesDeadLetters(one))
