@@ -27,7 +27,10 @@ export interface SqlStatement {
   readonly calls: ReadonlySet<string>
   /** The savepoint that it sets, releases or rolls back to. */
   readonly savepoint: string | undefined
-  /** Its distinct keywords and names in lower case, joined by spaces. They are equal for any values and number of rows. */
+  /**
+   * Its distinct keywords and names in lower case, joined by spaces. They are equal for any values and number of rows.
+   * A column whose value the database computes, as in `updated_at = now()`, also gives `updated_at=`.
+   */
   readonly words: string
 }
 
@@ -65,10 +68,20 @@ export interface Reference {
 
 const lowered = (token: Token): string => unquoted(token).toLowerCase()
 
+const isName = (token: Token | undefined): boolean => token !== undefined && /^\p{L}|^_/u.test(lowered(token))
+
+/** Whether the value at this position is a keyword or a call such as `now()`, and takes no column of an inserted row. */
+const isComputed = (tokens: readonly Token[], at: number): boolean =>
+  isName(tokens[at]) && tokens[at + 1]?.text !== '.' && tokens[at + 1]?.inner?.some(isName) !== true
+
 const wordsIn = (tokens: readonly Token[]): readonly string[] =>
-  tokens.flatMap(token =>
-    token.inner ? wordsIn(token.inner) : /^\p{L}|^_/u.test(lowered(token)) ? lowered(token) : [],
-  )
+  tokens.flatMap((token, at) => {
+    if (token.inner) return wordsIn(token.inner)
+    if (!isName(token)) return []
+    return tokens[at + 1]?.text === '=' && isComputed(tokens, at + 2)
+      ? [lowered(token), `${lowered(token)}=`]
+      : lowered(token)
+  })
 
 /** Finds a keyword. After a dot or AS the same word is a name. */
 const indexOf = (tokens: readonly Token[], keyword: string): number =>

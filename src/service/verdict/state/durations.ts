@@ -34,8 +34,12 @@ export async function learnDurations(suspects: readonly string[], references: Tr
     const valuesIn = (run: RunObservation, column: string) =>
       comparer.rowsOf(run, sink).flatMap(({ cells }) => cells.get(column) ?? [])
     const areDurations = [...groupBy(changes.flatMap(changedValues), ({ column }) => column)].every(
-      ([column, grown]) =>
-        grown.length === valuesIn(baseline, column).length && valuesIn(trial, column).every(one => Number(one) >= 0),
+      ([column, grown]) => {
+        // A record without a call, as after a hit in a cache, takes no time in either run.
+        const mayStayZero = grown.every(({ expected }) => Number(expected) > 0)
+        const usual = valuesIn(baseline, column).filter(one => !mayStayZero || Number(one) !== 0)
+        return grown.length === usual.length && valuesIn(trial, column).every(one => Number(one) >= 0)
+      },
     )
     if (areDurations) comparer.learnDurations(sink, baseline, slower)
   }

@@ -22,8 +22,6 @@ export interface UpdatedRow {
   readonly columns: readonly string[]
 }
 
-const CLOCK_OF_DATABASE = /\b(?:now|current_timestamp|localtimestamp|clock_timestamp|statement_timestamp)\b/
-
 type Runs = readonly [reference: RunObservation, trial: RunObservation]
 
 /** @param rows those of the two runs, with all their columns */
@@ -43,7 +41,7 @@ export function updatedRows(sink: string, model: SinkModel, runs: Runs, rows: Ro
     const known = statementsIn(usual)
     const naming = statementsIn(actual).filter(words => words.split(' ').includes(name))
     const isRedelivered = redelivered.some(id => row.ids.length === 0 || row.ids.includes(id))
-    return naming.every(words => known.includes(words) && (isRedelivered || CLOCK_OF_DATABASE.test(words)))
+    return naming.every(words => known.includes(words) && (isRedelivered || words.split(' ').includes(`${name}=`)))
   }
   const bySource = new Map(rows[1].map(row => [row.source, row]))
   const found = rowDifferences(comparedRows(model, rows[0]), comparedRows(model, rows[1])).flatMap(difference => {

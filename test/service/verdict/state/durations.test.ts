@@ -40,6 +40,12 @@ it('fails a service that adds again when calls are slower', async () => {
   expect(await outcomeOf({ whenSlower: 'slow', handle }, SLOW)).not.toBe('valid')
 })
 
+it('accepts a duration that is 0 for the records without a call', async () => {
+  const handle: Handler = ({ id, n, fault }, world) =>
+    world.put('bills', { key: id, took: n % 2 === 0 ? 0 : fault === undefined ? 6 : 11 })
+  expect(await outcomeOf({ whenSlower: 'slow', handle }, SLOW)).toBe('valid')
+})
+
 it('fails a negative duration', async () => {
   const handle = storing((isSlow, isWrong) => ({ took: isWrong ? -3_600_000 : isSlow ? 11 : 6 }))
   expect(await outcomeOf({ whenSlower: 'slow', handle }, [...upTo(5), [5, 'wrong']])).toBe('wrong-state')

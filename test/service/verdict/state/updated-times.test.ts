@@ -67,7 +67,11 @@ it('does not excuse a time that a statement sets which only other rows get witho
 
 it.each([
   ['cancelled_at', 'excluded.cancelled_at', 'wrong-state'],
+  ['cancelled_at', 'excluded.cancelled_at, seen_at = now()', 'wrong-state'],
+  ['cancelled_at', 'COALESCE($2, bills.cancelled_at)', 'wrong-state'],
+  ['cancelled_at', '$2', 'wrong-state'],
   ['updated_at', 'now()', 'valid'],
+  ['updated_at', "datetime('now')", 'valid'],
 ])('a second statement for one delivery that sets %s = %s is %s', async (column, value, expected) => {
   const save = `INSERT INTO bills (key) VALUES ($1) ON CONFLICT (key) DO UPDATE SET ${column} = ${value}`
   const handle: Model['handle'] = ({ id, fault }, world) => {
