@@ -2,6 +2,7 @@
  * Says what SQL does: its verb, and the tables that it writes and reads. It follows the clauses of a statement and
  * skips expressions, so it also reads text that is cut off or that the database refuses.
  */
+import { wordsIn } from './statement-words.ts'
 import { type Dialect, isName, normalizeSql, splitStatements, type Token, unquoted } from './tokens.ts'
 
 interface SqlTable {
@@ -67,21 +68,6 @@ export interface Reference {
 }
 
 const lowered = (token: Token): string => unquoted(token).toLowerCase()
-
-const isName = (token: Token | undefined): boolean => token !== undefined && /^\p{L}|^_/u.test(lowered(token))
-
-/** Whether the value at this position is a keyword or a call such as `now()`, and takes no column of an inserted row. */
-const isComputed = (tokens: readonly Token[], at: number): boolean =>
-  isName(tokens[at]) && tokens[at + 1]?.text !== '.' && tokens[at + 1]?.inner?.some(isName) !== true
-
-const wordsIn = (tokens: readonly Token[]): readonly string[] =>
-  tokens.flatMap((token, at) => {
-    if (token.inner) return wordsIn(token.inner)
-    if (!isName(token)) return []
-    return tokens[at + 1]?.text === '=' && isComputed(tokens, at + 2)
-      ? [lowered(token), `${lowered(token)}=`]
-      : lowered(token)
-  })
 
 /** Finds a keyword. After a dot or AS the same word is a name. */
 const indexOf = (tokens: readonly Token[], keyword: string): number =>
