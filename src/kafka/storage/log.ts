@@ -246,10 +246,7 @@ export class Log {
 
   // ---- truncation, log start and cleaning ----
 
-  /**
-   * Removes all records from `offset` on. Returns false when the log ends at or below `offset`; the epoch cache is
-   * truncated even then.
-   */
+  /** Removes all records from `offset` on, and trims the epoch cache. Returns false if the log ends at or below it. */
   truncateTo(offset: number, reason: TruncationReason): boolean {
     invariant(offset >= 0, `truncation to ${offset}`)
     const previousEnd = this.logEndOffset
