@@ -55,7 +55,7 @@ export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
 }
 
 /**
- * Returns those of the chosen causes that the run shows, if together they explain the finding, and otherwise none.
+ * Returns the chosen causes that the run shows, if together they explain the finding, and otherwise none.
  * @param excused the indices of earlier operations whose results do not count
  */
 export function causesAmong(isChosen: (code: CauseCode) => boolean, run: Run, excused: readonly number[]): CauseCode[] {

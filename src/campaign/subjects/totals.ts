@@ -21,7 +21,7 @@ export interface CampaignTotals {
   unknown: number
   /** Trials with a known issue of Kafka and no other failure; not counted as valid. */
   known: number
-  /** Trials with no other failure than those of `expectedFailures`; not counted as valid. Absent: none. */
+  /** Trials whose failures all match `expectedFailures`; not counted as valid. Absent: none. */
   expected?: number
   virtualUs: number
   events: number

@@ -7,7 +7,7 @@ import { DEFAULT_TRIALS } from '../subjects/simulation/campaign-length.ts'
 
 type Workloads = Pick<CampaignOutcome, 'workloads'>
 
-/** Each entry, with the number of trials that have met it. Those of a `command` count their runs. */
+/** Each entry, with the number of trials that have met it. For a `command`, runs are counted. */
 export const expectedFailuresOf = ({ workloads }: Workloads) =>
   Object.entries(workloads).flatMap(([workload, { marks }]) =>
     entriesIn(marks).map(entry => ({ workload, ...entry, hasExpired: hasExpired(entry, today()) })),

@@ -135,7 +135,7 @@ function newFields(draft: Draft, given: Draft, topic: string): readonly string[]
   return Object.entries(now).flatMap(([field, code]) => (code === before[field] ? [] : `${field}: ${code}`))
 }
 
-/** Returns whole entries, which replace those of the definition. */
+/** Returns whole entries, which replace the definition's entries. */
 function entriesOf({ proposedSinks = {} }: Draft, { sinks }: ResolvedService): readonly [string, SinkDefinition][] {
   return Object.entries(proposedSinks).flatMap(([sink, { settings }]) => {
     const { role: _, ...own } = sinks[sink] ?? {}

@@ -159,7 +159,7 @@ export function withGaps(order: Order, all: readonly ObservedStep[]): Order {
 }
 
 /**
- * Gives each record the gap that puts it at its offset in the trial. The offsets between may be those of markers,
+ * Gives each record the gap that puts it at its offset in the trial. The offsets between may belong to markers,
  * aborted records, repeats or records that the order leaves out, and the log may begin above 0.
  */
 export function withOffsets(order: Order, all: readonly ObservedStep[]): Order {

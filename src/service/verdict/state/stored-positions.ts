@@ -224,7 +224,7 @@ export async function learnPositions(
   }
 }
 
-/** Returns how the trial's records have moved from those of a reference run, which gets no condition. */
+/** Returns how the trial's records have moved, compared with a reference run, which gets no condition. */
 function moveOf(trial: RunObservation, reference: RunObservation): InputMove | undefined {
   const records = new Map(reference.steps.map(({ id, record }) => [id, record]))
   const differsIn = (field: 'partition' | 'offset'): boolean =>

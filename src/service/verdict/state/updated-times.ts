@@ -24,7 +24,7 @@ export interface UpdatedRow {
 
 type Runs = readonly [reference: RunObservation, trial: RunObservation]
 
-/** @param rows those of the two runs, with all their columns */
+/** @param rows the rows of both runs, with all their columns */
 export function updatedRows(sink: string, model: SinkModel, runs: Runs, rows: RowsPair): readonly UpdatedRow[] {
   const [usual = [], actual = []] = runs.map(({ writes }) =>
     writes.filter(write => write.statement !== undefined && write.hasChanged && isSameSink(write.sink, sink)),
