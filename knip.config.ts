@@ -8,7 +8,7 @@ export default {
   entry: [
     ...bundled.map(name => `${name}.ts`),
     ...Object.values(CHECKS),
-    'reports/page/client/main.tsx',
+    'reports/page/client/{main.tsx,buttons.ts}',
     'docs/site/.vitepress/config.ts',
     'scripts/*.{ts,mjs}',
     'scripts/browser/{check-matrix.ts,long-plan.mjs}',

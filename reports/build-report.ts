@@ -12,6 +12,7 @@ import type { ColumnarTrace } from '../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from './trace/timeline/timeline.ts'
 import { buildDiagram } from './build-diagram.ts'
 import { stepCauses } from './chain/step-causes.ts'
+import { count } from '../src/base/text/words.ts'
 import { clusterNoteOf } from './cluster-bug-words.ts'
 import { failureConditions } from './condition-sentence.ts'
 import { faultSentence } from './fault-sentence.ts'
@@ -283,7 +284,7 @@ function environmentOf({ cluster, topics, clients, latency, ...plan }: Plan): Re
 
 function describeTopic({ name, partitions, replicationFactor, configs }: Plan['topics'][number]): string {
   const settings = Object.entries(configs).map(([config, value]) => `${config}=${value}`)
-  return `${name}: ${partitions} partitions, RF ${replicationFactor}, ${settings.join(' ')}`
+  return `${name}: ${count(partitions, 'partition')}, RF ${replicationFactor}, ${settings.join(' ')}`
 }
 
 function operationsOf(history: readonly Operation[]): {

@@ -60,6 +60,14 @@ interface SettingsSection {
   readonly needed: readonly { readonly name: string; readonly value: string; readonly standard: string }[]
 }
 
+/** Marks a finding that fails no campaign, because the definition does not state what it needs. */
+export interface RiskSection {
+  /** A sentence that says what would have to happen in production. */
+  readonly text: string
+  /** The line of the definition that makes it a failure. */
+  readonly require: string
+}
+
 /** Section 1 of the report: the verdict in six parts. */
 export interface VerdictSection {
   readonly badge: 'SAFETY' | 'LIVENESS' | 'UNKNOWN' | 'VALID'
@@ -91,6 +99,7 @@ export interface VerdictSection {
   readonly accept?: string
   readonly whichFaults: string
   readonly when?: FailureConditions
+  readonly risk?: RiskSection
   /** The clock skew that the failure needs, if shrinking has shown that it needs any. */
   readonly wrongClocks?: NeededClocks
   /** How this plan was derived from an earlier trial, if it was. */

@@ -28,7 +28,7 @@ const SETTINGS = [
 /** The script of the report page runs in browsers and is bundled into one file. */
 const CLIENT = 'reports/page/client'
 const CLIENT_BUNDLER = 'scripts/bundle-client.mjs'
-const CLIENT_OUTPUT = [`${CLIENT}.js`, `${CLIENT}.css`]
+const CLIENT_OUTPUT = [`${CLIENT}.js`, `${CLIENT}.css`, 'reports/page/buttons.js']
 /** Folder below `dist` for the state of the build; not part of the package. */
 const NOTES = '.build'
 const COMPILER = 'node_modules/typescript/bin/tsc'

@@ -1,6 +1,7 @@
 /**
- * Bundles the script of the report page and its style into `dist/reports/page/client.js` and `client.css`. Part of
- * `npm run build`. Does nothing when neither the modules of the last bundle nor its output have changed.
+ * Bundles the scripts of the pages and their style into `client.js`, `buttons.js` and `client.css` in
+ * `dist/reports/page`. Part of `npm run build`. Does nothing when neither the modules of the last bundles nor their
+ * output have changed.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -10,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const FOLDER = 'reports/page/client'
 const SCRIPT = 'dist/reports/page/client.js'
+const BUTTONS = 'dist/reports/page/buttons.js'
 const STYLE = 'dist/reports/page/client.css'
 const STAMP = 'dist/.build/client.json'
 const SETTINGS = ['scripts/bundle-client.mjs', `${FOLDER}/client.css`]
@@ -31,10 +33,10 @@ function isUpToDate() {
   return hash !== undefined && hashOf(files) === hash
 }
 
-async function bundle() {
+async function bundle(entry) {
   const { rolldown } = await import('rolldown')
   const build = await rolldown({
-    input: at(`${FOLDER}/main.tsx`),
+    input: at(`${FOLDER}/${entry}`),
     platform: 'browser',
     tsconfig: false,
     transform: {
@@ -64,12 +66,13 @@ const withoutSpaces = css =>
     .trim()
 
 if (!isUpToDate()) {
-  const { code, moduleIds } = await bundle()
+  const [client, buttons] = [await bundle('main.tsx'), await bundle('buttons.ts')]
   mkdirSync(dirname(at(STAMP)), { recursive: true })
   mkdirSync(dirname(at(SCRIPT)), { recursive: true })
-  writeFileSync(at(SCRIPT), notice() + code)
+  writeFileSync(at(SCRIPT), notice() + client.code)
+  writeFileSync(at(BUTTONS), buttons.code)
   writeFileSync(at(STYLE), withoutSpaces(read(`${FOLDER}/client.css`)))
-  const modules = moduleIds.filter(id => existsSync(id)).map(id => relative(ROOT, id))
-  const files = [...modules, ...SETTINGS, SCRIPT, STYLE]
+  const modules = [...client.moduleIds, ...buttons.moduleIds].filter(id => existsSync(id)).map(id => relative(ROOT, id))
+  const files = [...modules, ...SETTINGS, SCRIPT, BUTTONS, STYLE]
   writeFileSync(at(STAMP), JSON.stringify({ files, hash: hashOf(files) }))
 }

@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import { checksOf } from './browser/checks.mjs'
 import { LABELS } from './browser/check-looks.mjs'
+import { KEYBOARD } from './browser/check-small.mjs'
 import { checkSpeed } from './browser/check-speed.mjs'
 import { ControlList } from './browser/control-list.mjs'
 import {
@@ -82,7 +83,8 @@ const work = [
   { browser: 'Chromium', recipe: LONG, checks: checksOf('long') },
   { browser: 'Chromium', recipe: SERVICE, checks: checksOf('service') },
   { browser: 'Chromium', recipe: OWN_CHECK, checks: checksOf('own') },
-  ...[TABLE, SUITE, REAL_PROCESS, ...EXAMPLES, ...(long ? LANGUAGE_EXAMPLES : []), ...KNOWN].map(recipe => ({
+  { browser: 'Chromium', recipe: SUITE, checks: checksOf('suite') },
+  ...[TABLE, REAL_PROCESS, ...EXAMPLES, ...(long ? LANGUAGE_EXAMPLES : []), ...KNOWN].map(recipe => ({
     browser: 'Chromium',
     recipe,
     checks: checksOf('failure'),
@@ -133,7 +135,7 @@ async function lookOnce(check, page, { name, browser, start }) {
   const result = await runCheck(check, page)
   if (result.isSkipped) return
   // These look at many pages whose other controls no check uses.
-  if (check !== FIRST_SCREEN && check !== STEPS)
+  if (![FIRST_SCREEN, STEPS, ...(page.recipe === SHRUNK ? [] : KEYBOARD)].includes(check))
     controls.add(`${browser}, ${page.kind}`, { ...result, check, recipe: page.recipe })
   tell(name, result.problem, start)
   if (LABELS.includes(check) && result.problem === null) drawn.add(failureOf(page.file))

@@ -4,8 +4,10 @@ import { count } from '../../src/base/text/words.ts'
 import type { DescribedServer } from '../../src/config/described-cluster.ts'
 import { escapeHtml } from '../html/escape.ts'
 import { PILL_STYLE } from '../html/guarantees-html.ts'
+import { buttonScript } from '../page/client-script.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
+import { commandHtml, THEME_BUTTON } from '../page/page-text.ts'
 import type { ClusterAdvice, ClusterCell, ClusterReport, ClusterRow, ReportedClass } from './cluster-report.ts'
 import { furtherReasons, verdictOf } from './cluster-verdict.ts'
 import {
@@ -55,11 +57,12 @@ export function clusterHtml(report: ClusterReport): string {
     title: `Kafka Trial: ${CLUSTER_TITLE}`,
     description: clusterSentence(report),
     style: `${PAGE_STYLE}${PILL_STYLE}${STYLE}`,
-    script: '',
+    script: buttonScript(),
     body: `<header class="top"><strong>Kafka Trial</strong>
 <span class="dim wide">seed ${escapeHtml(seed)}, build ${escapeHtml(build)}</span>
 <nav aria-label="Sections">${report.advice === null ? '' : '<a href="#advice">Advice</a>'}
 <a href="#answers">Answers</a><a href="#files">Files</a></nav>
+${THEME_BUTTON}
 </header>
 <main>
 ${verdictHtml(report)}
@@ -114,7 +117,7 @@ function classHtml(one: ReportedClass): string {
 }
 
 const tokenHtml = (token: string): string =>
-  `<details><summary>token</summary><pre tabindex="0">trial replay ${token}</pre></details>`
+  `<details><summary>token</summary>${commandHtml(`trial replay ${token}`)}</details>`
 
 function rowHtml({ label, cells, token }: ClusterRow): string {
   return `<tr><th scope="row">${escapeHtml(label)}${token === null ? '' : tokenHtml(token)}</th>${cells.map(cellHtml).join('')}</tr>`

@@ -11,6 +11,7 @@ import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { packedHtml } from '../page/render-page.ts'
 import type { StoryStep } from '../story/story.ts'
+import { THEME_BUTTON } from '../page/page-text.ts'
 import { cycleOf } from './cycle.ts'
 import { withCycleRetold } from './cycle-story.ts'
 import { definitionHtml, evidenceHtml, pictureHtml, storyHtml } from './finding-html.ts'
@@ -114,7 +115,7 @@ function headerHtml({ verdict, file, checkedWith, operations, unit }: HistoryRep
 <code>${escapeHtml(file)}</code>
 <span class="dim wide">${escapeHtml(checkedWith)}, ${count(operations, unit ?? 'operation')}</span>
 <nav aria-label="Sections"><a href="#operations" class="js">Operations</a><a href="#counts">All findings</a></nav>
-<button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
+${THEME_BUTTON}
 </header>`
 }
 

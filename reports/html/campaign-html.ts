@@ -1,11 +1,12 @@
 /**
  * The HTML page of a campaign: each distinct failure with its story and a link to its report, results by workload,
- * speed, and what the trials reached and never reached. It has no script.
+ * speed, and what the trials reached and never reached.
  */
 import { type KnownCause, sourceText } from '../../checkers/known-source.ts'
+import { buttonScript } from '../page/client-script.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
-import { sentence } from '../page/page-text.ts'
+import { commandHtml, reportLink, sentence, THEME_BUTTON } from '../page/page-text.ts'
 import { clusterNoteHtml } from '../page/sections/verdict-html.ts'
 import { definitionOf, FAULT_KINDS } from '../../src/nemesis/fault.ts'
 import { escapeHtml, link } from './escape.ts'
@@ -13,7 +14,7 @@ import { sweepHtml } from './sweep-html.ts'
 import type { SweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { count, timeSpan } from '../../src/base/text/words.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
-import { causeTitle, toldCauses } from '../text/cause-lines.ts'
+import { causesHtml, paragraph, stepsHtml } from './told-html.ts'
 
 export interface CampaignPage {
   readonly totals: ResultCounts & { readonly events: number }
@@ -105,7 +106,8 @@ const STYLE = `
 main { max-width: 1100px; }
 .failure .dim, li { overflow-wrap: anywhere; }
 .top + main h1 { margin-top: 18px; }
-.failure ol { margin: 0 0 8px; padding-left: 22px; }
+.risks h3 { margin-top: 16px; overflow-wrap: anywhere; }
+.failure ol, .risks ol { margin: 0 0 8px; padding-left: 22px; }
 .failure h2 { display: flex; gap: 10px; align-items: baseline; }
 .failure h2 a { overflow-wrap: anywhere; }
 .number { text-align: right; }
@@ -127,11 +129,12 @@ export function campaignHtml(page: CampaignPage): string {
     title: `Kafka Trial: ${title}`,
     description: failures.map(failure => failure.title).join(' '),
     style: `${PAGE_STYLE}${STYLE}`,
-    script: '',
+    script: buttonScript(),
     body: `<header class="top">
 <strong class="badge ${isPassed ? 'good' : 'bad'}">${totals.invalid > 0 ? 'invalid' : isPassed ? 'valid' : 'incomplete'}</strong>
 <span class="dim wide">base seed ${escapeHtml(baseSeed)}, build ${escapeHtml(build)}</span>
 <nav aria-label="Sections"><a href="#results">Results</a><a href="#coverage">Coverage</a></nav>
+${THEME_BUTTON}
 </header>
 <main>
 <h1>${title}</h1>${page.summary === undefined ? '' : `<p>${escapeHtml(page.summary)}</p>`}
@@ -148,44 +151,47 @@ ${coverageHtml(page)}${linesHtml('Settings', page.settings)}
 /** Renders a campaign that only tries each fault at each injection point, as the test of a client library does. */
 export function sweepPage(table: SweepTable, linkTo: (report: string) => string): string {
   const body = `<main><h1>Kafka Trial</h1>${sweepHtml(table, linkTo)}</main>`
-  return framePage({ title: table.title, description: '', style: `${PAGE_STYLE}${STYLE}`, script: '', body })
+  return framePage({
+    title: table.title,
+    description: '',
+    style: `${PAGE_STYLE}${STYLE}`,
+    script: buttonScript(),
+    body,
+  })
 }
 
-function titleOf({ trials, unknown }: ResultCounts, failures: number): string {
+function titleOf({ trials, invalid, unknown }: ResultCounts, failures: number): string {
   const found = failures === 0 ? 'No failure' : failures === 1 ? 'One failure' : `${failures} different failures`
   const open = unknown === 0 ? '' : `; ${unknown} without a verdict`
-  return `${found} in ${count(trials, 'trial')}${open}`
+  return `${found}${invalid > failures ? `, seen in ${invalid} of` : ' in'} ${count(trials, 'trial')}${open}`
 }
 
-const commandHtml = (command: string | undefined): string =>
-  command === undefined ? '' : `<pre>${escapeHtml(command)}</pre>`
+const replayHtml = (command: string | undefined): string => (command === undefined ? '' : commandHtml(command))
 
 function failureHtml(failure: CampaignFailure): string {
-  const { anomaly, report, workload, title, command, seedCommand = command, seed, others, story, why, faults } = failure
+  const { anomaly, report, workload, title, command, story, why, faults, causes, when } = failure
   const name = sentence(title)
-  return `<section class="block failure"><h2>${report === null ? `<span>${name}</span>` : `<a href="${escapeHtml(report)}">${name}</a>`} <span class="pill bad">${count(failure.count, 'trial')}</span></h2>${clusterNoteHtml(failure)}
-<p class="dim"><code>${escapeHtml(anomaly)}</code> in ${escapeHtml(workload)}, seed ${escapeHtml(others === '' ? seed : `${seed}; ${others}`)}</p>
-${story.length === 0 ? '' : `<ol>${story.map(step => `<li>${sentence(step)}</li>`).join('')}</ol>`}
-${why === '' ? '' : `<p><b>Why that is wrong:</b> ${sentence(why)}</p>`}
-${causesHtml(failure)}
-${faults === '' ? '' : `<p><b>Faults:</b> ${sentence(faults)}</p>`}
-<p><b>Replay this failure:</b></p>${commandHtml(command)}${seedCommand === command ? '' : `<p><b>Replay the trial as it was found, before shrinking:</b></p>${commandHtml(seedCommand)}`}
+  return `<section class="block failure"><h2>${report === null ? `<span>${name}</span>` : reportLink(report, name)} <span class="pill bad">${count(failure.count, 'trial')}</span></h2>${clusterNoteHtml(failure)}
+<p class="dim"><code>${escapeHtml(anomaly)}</code> in ${escapeHtml(workload)}</p>
+${stepsHtml(story)}
+${paragraph('Why that is wrong', why)}
+${causesHtml(causes)}${paragraph('Conditions', when?.text)}
+${paragraph('Faults', faults)}
+<p><b>Replay this failure:</b></p>${commandHtml(command)}
+${seedsHtml(failure)}
 </section>`
 }
 
-function causesHtml({ causes, when }: CampaignFailure): string {
-  const paragraph = (label: string, text: string | undefined): string =>
-    text ? `<p><b>${label}:</b> ${sentence(text)}</p>` : ''
-  const told = toldCauses(causes).map(
-    ({ code, texts, fix, isSymptom }) =>
-      paragraph(`${causeTitle(isSymptom)} (${escapeHtml(code)})`, texts.join(' ')) + paragraph('Fix', fix),
-  )
-  return told.join('') + paragraph('Conditions', when?.text)
+function seedsHtml({ seed, others, command, seedCommand = command }: CampaignFailure): string {
+  const asFound = `<p><b>Replay the trial as it was found, before shrinking:</b></p>${commandHtml(seedCommand)}`
+  return `<details><summary>Seeds</summary><div>
+<p class="dim">seed ${escapeHtml(others === '' ? seed : `${seed}; ${others}`)}</p>${seedCommand === command ? '' : asFound}
+</div></details>`
 }
 
 function unknownHtml({ seed, workload, reason, command, report }: CampaignPage['unknownTrials'][number]): string {
   const text = sentence(`${workload}, seed ${seed}: ${reason}`)
-  return `<li>${text}${report ? ` <a href="${escapeHtml(report)}">Report</a>` : ''}${commandHtml(command)}</li>`
+  return `<li>${text}${report ? ` ${reportLink(report, 'Report')}` : ''}${replayHtml(command)}</li>`
 }
 
 const RESULTS = ['trials', 'valid', 'invalid', 'unknown', 'known'] as const
@@ -226,7 +232,7 @@ function resultsHtml(page: CampaignPage): string {
 ${workloadsHtml(page)}${belowRows.map(line => `<p>${sentence(line)}</p>`).join('')}
 <p>${timeSpan(virtualSeconds * 1000)} of virtual time${speed}.</p>
 ${unknownTrials.length === 0 ? '' : `<h3>Unknown</h3><ul>${unknownTrials.map(unknownHtml).join('')}</ul>`}
-${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, source, fix, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, fix)} (${sourceText(source)})${commandHtml(command)}</li>`).join('')}</ul>`}
+${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, source, fix, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, fix)} (${sourceText(source)})${replayHtml(command)}</li>`).join('')}</ul>`}
 </section>`
 }
 

@@ -2,9 +2,10 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import { count } from '../../src/base/text/words.ts'
 import { evidenceText, Footnotes, footnoteSummary, harmsText, type MatrixIssue } from '../footnotes.ts'
+import { buttonScript } from '../page/client-script.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
-import { sentence } from '../page/page-text.ts'
+import { commandHtml, reportLink, sentence, THEME_BUTTON } from '../page/page-text.ts'
 import { escapeHtml } from './escape.ts'
 
 export interface GuaranteesPage {
@@ -120,11 +121,12 @@ ${own.map(row => rowHtml(row, footnotes.numberOf(row.footnotes))).join('\n')}
     title: `Kafka Trial: ${title}`,
     description: summary,
     style: `${PAGE_STYLE}${PILL_STYLE}${STYLE}`,
-    script: '',
+    script: buttonScript(),
     body: `<header class="top">
 ${isMet ? '<strong>Kafka Trial</strong>' : '<strong class="badge bad">not as expected</strong>'}
 <span class="dim wide">base seed ${escapeHtml(baseSeed)}, build ${escapeHtml(build)}</span>
 <nav aria-label="Sections"><a href="#matrix">Guarantees</a><a href="#next">Next steps</a></nav>
+${THEME_BUTTON}
 </header>
 <main>
 <h1>${escapeHtml(title)}</h1>
@@ -144,7 +146,7 @@ ${metSection(rows)}
 ${footnotesHtml(footnotes)}
 <section id="next" class="block"><h2>Next steps</h2>
 <dl class="terms">
-${commands.map(({ what, line }) => `<dt>${escapeHtml(what)}</dt><dd><code>${escapeHtml(line)}</code></dd>`).join('\n')}
+${commands.map(({ what, line }) => `<dt>${escapeHtml(what)}</dt><dd>${commandHtml(line)}</dd>`).join('\n')}
 </dl>
 </section>
 </main>`,
@@ -168,7 +170,7 @@ function rowHtml(row: MatrixRow, footnote: number | undefined): string {
   return `<tr id="${escapeHtml(id)}">
 <th scope="row"><b>${escapeHtml(label)}</b> <code>${escapeHtml(id)}</code><p class="dim">${sentence(claim)}</p></th>
 <td>${pill(verdict)}</td>
-<td>${linked(witness?.href, escapeHtml(seen))}${footnote === undefined ? '' : `<p>${link}</p>`}
+<td>${witness?.href === undefined ? escapeHtml(seen) : reportLink(witness.href, escapeHtml(seen))}${footnote === undefined ? '' : `<p>${link}</p>`}
 ${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${trialsApart === 0 ? '' : apart}</td>
 <td class="number">${trials}<span class="unit"> ${trials === 1 ? 'trial' : 'trials'}</span></td>
 </tr>`
@@ -188,10 +190,10 @@ function metHtml(row: MatrixRow, issue: MetIssue): string {
   const { id, anomalies, trials, breaksClaim, href, command } = issue
   const elsewhere = issue.harms.length === 0 ? '' : ` In other trials it can, by ${harmsText(issue)}.`
   const concern = breaksClaim ? 'breaks the claim of the row.' : `does not break the claim of the row.${elsewhere}`
-  const report = href === undefined ? `For its report, run <code>${escapeHtml(command)}</code>` : linked(href, 'Report')
+  const report = href === undefined ? 'For its report, run:' : reportLink(href, 'Report')
   return `<div class="issue${breaksClaim ? ' harm' : ''}" data-row="${escapeHtml(row.id)}">
 <p>In ${count(trials, 'trial')} of ${linked(`#${row.id}`, escapeHtml(row.label))}, ${escapeHtml(id)} caused
-${escapeHtml(anomalies.join(', '))}. That ${concern} ${report}</p>
+${escapeHtml(anomalies.join(', '))}. That ${concern} ${report}</p>${href === undefined ? commandHtml(command) : ''}
 <p>${issueHtml(issue)}</p></div>`
 }
 

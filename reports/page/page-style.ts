@@ -81,7 +81,12 @@ ul.faults { margin: 0 0 8px; padding-left: 18px; overflow-wrap: anywhere; }
 ul.faults li { margin-bottom: 3px; }
 .row { display: flex; gap: 6px; flex-wrap: wrap; margin-bottom: 8px; }
 .repro .copy { font-size: 13px; min-width: 5em; }
-.scripted :is(#command, #what-if-command) { white-space: nowrap; overflow: hidden; text-overflow: ellipsis; }
+.command { display: flex; gap: 6px; align-items: start; }
+.command pre { flex: 1; width: 0; }
+.command .copy { font-size: 13px; }
+.scripted :is(#command, #what-if-command, .command pre):not(:focus) { white-space: nowrap; overflow: hidden;
+  text-overflow: ellipsis; }
+a:target { scroll-margin-top: 30vh; background: var(--accent-bg); }
 `
 
 const TABLES = `
@@ -112,6 +117,7 @@ const TABLES = `
 const OTHER_MEDIA = `
 @media screen and (min-width: 1021px) {
   .scripted #app { position: sticky; top: 4px; }
+  .scripted .screen { min-height: 100vh; }
 }
 @media (max-width: 1020px) {
   .screen { grid-template-columns: minmax(0, 1fr); }

@@ -2,14 +2,17 @@
 import { escapeHtml } from '../html/escape.ts'
 import { codeSpans } from './code-spans.ts'
 import { shownTime } from './shown-time.ts'
+import { unbrokenParts } from './unbroken.ts'
 
-/** Names such as `orders-0` and `broker-1`. */
-const NAME = /(?<![&#\w-])[A-Za-z_][\w.]*-\d+\b/g
+const unbroken = (text: string): string =>
+  unbrokenParts(text)
+    .map((part, index) => (index % 2 === 0 ? escapeHtml(part) : `<span class="nb">${part}</span>`))
+    .join('')
 
-/** Escaped text in which names stay on one line, and words between backticks are code. */
+/** Escaped text in which names and amounts stay on one line, and words between backticks are code. */
 export function sentence(text: string): string {
   return codeSpans(text)
-    .map(part => escapeHtml(part).replace(NAME, '<span class="nb">$&</span>'))
+    .map(unbroken)
     .map((html, index) => (index % 2 === 0 ? html : `<code>${html}</code>`))
     .join('')
 }
@@ -19,9 +22,22 @@ export function momentLink(us: number): string {
   return `<a class="at" href="#t=${us}">${shownTime(us)}</a>`
 }
 
-/** Copies the text of the element with this id. Shown only when the script of the page runs. */
+/** Copies the element with this id, or else the one before it. Shown only when the script of the page runs. */
 export function copyButton(id: string, label: string): string {
   return `<button type="button" class="copy js" data-copy="${id}">${label}</button>`
+}
+
+/** A command on one line, however long its token is, with a button that copies all of it. */
+export const commandHtml = (command: string): string =>
+  `<div class="command"><pre tabindex="0">${escapeHtml(command)}</pre>${copyButton('', 'Copy command')}</div>`
+
+export const THEME_BUTTON =
+  '<button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>'
+
+/** Links to a report. The link has the name of the report's folder, so that the report can lead back to it. */
+export function reportLink(href: string, html: string): string {
+  const folder = href.split('/').at(-2)
+  return `<a href="${escapeHtml(href)}"${folder === undefined ? '' : ` id="${escapeHtml(folder)}"`}>${html}</a>`
 }
 
 export function tableRows(rows: Iterable<readonly [name: string, value: string | number]>): string {

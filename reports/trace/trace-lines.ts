@@ -24,6 +24,8 @@ const LIMITS = [
 /** Bytes appear as their length and first bytes, bigints as text. */
 function plain(value: unknown): unknown {
   if (typeof value === 'bigint') return String(value)
+  // The protocol's int64 is a double here, which rounds the largest one up.
+  if (value === 2 ** 63) return String(2n ** 63n - 1n)
   if (value instanceof Uint8Array) return `<${value.length} bytes ${Buffer.from(value.subarray(0, 8)).toString('hex')}>`
   return value
 }

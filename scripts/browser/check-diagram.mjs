@@ -146,7 +146,7 @@ async function goToEnd(page) {
 async function checkPanels({ page }) {
   await goToEnd(page)
   const sizeOf = () => page.$eval('.partitions', panel => panel.textContent.length)
-  const heads = await page.$$('.partitions [aria-expanded]')
+  const heads = await page.$$('.partitions .head')
   // The last one lists the internal partitions, or shows the replicas.
   for (const button of new Set([...heads.slice(0, 2), heads.at(-1)])) {
     const before = await sizeOf()

@@ -10,7 +10,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 
@@ -100,7 +100,11 @@ async function checkLinks(browser: Browser, { page: file, rows }: Results): Prom
     const text = await linked.evaluate<string>('document.body.textContent')
     assert.ok(text.includes(names), `${report} names ${names}`)
     const back = await linked.evaluate<string>(`document.getElementById('campaign').href`)
-    assert.equal(back, pathToFileURL(resolve(file)).href, `${report} links back to the table`)
+    assert.equal(
+      back,
+      `${pathToFileURL(resolve(file)).href}#${basename(dirname(report))}`,
+      `${report} links back to its row`,
+    )
     await linked.close()
   }
 }

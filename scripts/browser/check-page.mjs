@@ -42,6 +42,16 @@ async function checkCopying({ page }) {
   }
 }
 
+async function checkCommands({ page }) {
+  await page.$$eval('details', all => all.forEach(details => (details.open = true)))
+  for (const button of await page.$$('.command button')) {
+    await button.click()
+    await eventually(page, one => one.textContent === 'Copied', 'the button says that it has copied', button)
+    const height = await button.evaluate(one => one.previousElementSibling.offsetHeight)
+    assert.ok(height < 40, 'a command takes one line')
+  }
+}
+
 async function checkColours({ page }) {
   const colour = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor)
   const before = await colour()
@@ -82,10 +92,10 @@ async function checkOperations({ page }) {
   await search(page, '')
   await checkOutcomes(page, all.length)
   await checkSorting(page)
-  await checkScrolling(page)
+  await checkPages(page)
 }
 
-const OUTCOMES = { ok: '✓ ok', fail: '✕ failed', info: '? unknown' }
+const OUTCOMES = { ok: 'returned', fail: '✕ failed', info: '? unknown' }
 
 async function checkOutcomes(page, all) {
   const outcomes = await page.$$eval('[aria-label="Outcome"] option', options => options.map(({ value }) => value))
@@ -125,12 +135,17 @@ async function checkSorting(page) {
   await buttons[0].click()
 }
 
-/** Only rows in sight are in the document, so scrolling must bring the others. */
-async function checkScrolling(page) {
+/** A long table has pages. */
+async function checkPages(page) {
   const count = await page.$eval('.table', table => Number(table.getAttribute('aria-rowcount')))
-  await page.$eval('.table', table => (table.scrollTop = table.scrollHeight))
-  const isLast = wanted => document.querySelector(`.table [aria-rowindex="${wanted}"]`) !== null
-  await eventually(page, isLast, 'scrolling shows the last operation', count)
+  const has = row => page.$(`.table [aria-rowindex="${row}"]`)
+  if ((await has(count)) !== null) return
+  await page.click('#operations .scroll button:last-child')
+  await settle(page)
+  assert.ok((await has(2)) === null && (await has(102)) !== null, 'a button shows the next operations')
+  await page.click('#operations .scroll button:first-child')
+  await settle(page)
+  assert.ok((await has(2)) !== null, 'and another the first ones again')
 }
 
 async function checkWhatIf({ page }) {
@@ -139,15 +154,24 @@ async function checkWhatIf({ page }) {
   if (variants.length === 0) return 'skipped'
   for (const variant of variants.slice(0, 3)) {
     await variant.click()
+    await settle(page)
     const isChosen = radio =>
       radio.closest('.chosen') !== null && document.querySelectorAll('.side-by-side tbody tr').length > 0
     assert.ok(await variant.evaluate(isChosen), 'a choice shows its run beside the failing run')
+  }
+  const chosen = () => page.$$eval('#what-if-runs input', radios => radios.findIndex(({ checked }) => checked))
+  const before = await chosen()
+  if (variants.length > 1) {
+    await eventually(page, number => location.hash.endsWith(`without=${number}`), 'the address has it', before + 1)
+    await page.reload()
+    await eventually(page, () => document.documentElement.dataset.ready !== undefined, 'it is ready')
+    assert.equal(await chosen(), before, 'the choice outlasts a reload')
   }
   const folded = await page.$('.folded button')
   if (folded === null) return undefined
   const rows = (await page.$$('.side-by-side tbody tr')).length
   await folded.click()
-  const isLonger = before => document.querySelectorAll('.side-by-side tbody tr').length > before
+  const isLonger = count => document.querySelectorAll('.side-by-side tbody tr').length > count
   return eventually(page, isLonger, 'events that are the same unfold', rows)
 }
 
@@ -235,10 +259,18 @@ const wideElement = onceBuilt(`const box = document.createElement('div'); box.te
 
 export const COPYING = { name: 'copy buttons', run: checkCopying, broken: deafTo(['click']) }
 
+export const OPERATIONS = {
+  name: 'search, filter and sort operations',
+  run: checkOperations,
+  broken: deafTo(['input']),
+  kinds: BOTH,
+}
+
 export const PAGE = [
   COPYING,
-  { name: 'light and dark', run: checkColours, broken: deafTo(['click']), kinds: BOTH },
-  { name: 'search, filter and sort operations', run: checkOperations, broken: deafTo(['input']), kinds: BOTH },
+  { name: 'light and dark', run: checkColours, broken: deafTo(['click']), kinds: ALL },
+  OPERATIONS,
+  { name: 'copy a command', run: checkCommands, broken: deafTo(['click']), kinds: ['campaign'] },
   { name: 'what if', run: checkWhatIf, broken: deafTo(['change']) },
   { name: 'printing', run: checkPrinting, broken: deafTo(['beforeprint']), isChromiumOnly: true, kinds: BOTH },
   {

@@ -72,11 +72,21 @@ async function checkSteps({ page, axe, file, kind }: Subject): Promise<void> {
   assert.ok(texts.length > 0, 'the report has a story')
   const opening = await page.evaluate<Shown>(SHOWN)
   if (opening.markedLine !== null) assertVisible(opening, '.moment .marked', 'as the report opens')
+  await page.click('aside a.step')
+  await page.evaluate(SHOWN)
+  assert.equal(await page.evaluate<number>('scrollY'), 0, 'a click on a step does not scroll the page')
   await page.evaluate(axe)
   for (let number = 1; number <= texts.length; number++) {
-    await page.click(`aside a.step[href="#step=${number}"]`)
+    const link = `aside a.step[href="#step=${number}"]`
+    const top = `document.querySelector('${link}').getBoundingClientRect().top`
+    // The reader has scrolled past the verdict, and as far as the step needs.
+    await page.evaluate(`document.querySelector('.screen').scrollIntoView()
+      document.querySelector('${link}').scrollIntoView({ block: 'nearest' })`)
+    const before = await page.evaluate<number>(top)
+    await page.click(link)
     const shown = await page.evaluate<Shown>(SHOWN)
     const where = `step ${number}`
+    assert.equal(await page.evaluate<number>(top), before, `${where} holds still under the pointer`)
     assert.deepEqual(shown.selected, [`#step=${number}`], `${where} is the only selected step`)
     assert.ok(shown.text.startsWith(shown.title.replace(`Step ${number}. `, '')), `${where} has its own title`)
     checkWhy(shown, number, texts)

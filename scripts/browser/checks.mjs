@@ -6,7 +6,8 @@ import { KEY_LIST } from './check-keys.mjs'
 import { LINKS } from './check-links.mjs'
 import { ACCESS, LABELS, SILENCE } from './check-looks.mjs'
 import { MOVING } from './check-moving.mjs'
-import { COPYING, NARROW, PAGE } from './check-page.mjs'
+import { COPYING, NARROW, OPERATIONS, PAGE } from './check-page.mjs'
+import { KEYBOARD, VALUES } from './check-small.mjs'
 import '../run-typescript.mjs'
 
 const { USER_CODE } = await import('./check-user-code.ts')
@@ -25,18 +26,24 @@ const EVERY = [
   ...LINKS,
   ...PAGE,
   NARROW,
+  ...KEYBOARD,
   SILENCE,
   ...LABELS,
   ...ACCESS,
 ]
 
-/** @param purpose a kind of page (`run`, `history`, `campaign`), `long`, `service`, `own`, `looks`, `drawing` or `failure` */
+/**
+ * @param purpose a kind of page (`run`, `history`, `campaign`), `long`, `service`, `suite`,
+ *   `own`, `looks`, `drawing` or `failure`
+ */
 export function checksOf(purpose) {
-  if (purpose === 'failure') return [FIRST_SCREEN, STEPS]
+  if (purpose === 'failure') return [FIRST_SCREEN, STEPS, VALUES]
   if (purpose === 'own') return [FIRST_SCREEN, STEPS, TABS, OWN_FINDING, NARROW]
   if (purpose === 'drawing') return [...LABELS, FAULTS]
-  if (purpose === 'looks') return [PANELS, COPYING, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
-  if (purpose === 'service') return [FIRST_SCREEN, STEPS, TABS, USER_CODE, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
-  if (purpose === 'long') return [LOGS, ...LABELS]
+  if (purpose === 'looks') return [PANELS, COPYING, NARROW, VALUES, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'service')
+    return [FIRST_SCREEN, STEPS, TABS, USER_CODE, NARROW, ...KEYBOARD, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'long') return [LOGS, OPERATIONS, ...LABELS]
+  if (purpose === 'suite') return [FIRST_SCREEN, STEPS, ...KEYBOARD]
   return EVERY.filter(({ kinds = ['run'] }) => kinds.includes(purpose))
 }

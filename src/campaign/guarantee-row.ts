@@ -4,7 +4,7 @@ import type { DefectId } from '../catalogue/defects.ts'
 import type { KnownIssue, KnownIssueId } from '../catalogue/known-issues/known-issues.ts'
 import type { FaultFamily } from '../nemesis/fault.ts'
 import type { ProfileName, SmallPlan } from '../plan/generate-options.ts'
-import type { RecordHarm } from './harms.ts'
+import type { RecordHarm } from '../../checkers/catalogue/record-harms.ts'
 
 /** In the order of the table. */
 export const QUESTIONS = {

@@ -5,7 +5,7 @@ import { byNeeds } from '../catalogue/known-issues/issue-needs.ts'
 import { belongsTo } from '../config/metadata-modes.ts'
 import { type PinnedConfig, PROFILES } from '../plan/generate-options.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'
-import { harmOf, type RecordHarm, stageOf } from './harms.ts'
+import { harmOf, type RecordHarm, stageOf } from '../../checkers/catalogue/record-harms.ts'
 
 /** Every row relies on these. */
 const OF_EVERY_ROW: readonly KnownIssue['area'][] = ['producers', 'logs', 'controller', 'zookeeper']

@@ -30,6 +30,7 @@ const verdictSchema = z.object({
   accept: optionalText,
   whichFaults: string,
   when: z.optional(z.object({ conditions: z.object({}), text: string, off: string })),
+  risk: z.optional(z.object({ text: string, require: string })),
   wrongClocks: z.optional(z.object({ text: string, clocks: listOf({ host: string }) })),
   howFound: optionalText,
   counterexample: z.optional(z.object({ input: texts, diff: texts, writers: optionalTexts })),

@@ -72,7 +72,7 @@ describe('the page of a campaign', () => {
     const tame = page('')
     expectSelfContained(tame)
     for (const part of [
-      '<h1>One failure in 10 trials; 1 without a verdict</h1>',
+      '<h1>One failure, seen in 2 of 10 trials; 1 without a verdict</h1>',
       '<span class="pill bad">2 trials</span>',
       'seed a; 1 more trial fails alike: seed b</p>',
       '<li>It is acknowledged.</li>',
@@ -83,7 +83,7 @@ describe('the page of a campaign', () => {
       '<strong>interrupted: 10 of 20 trials ran</strong>',
       '<td>w</td><td class="number">10</td><td class="number">7</td><td class="number">2</td><td class="number">1</td>',
       '<b>Never reached:</b> <code>unclean-election</code>.',
-      '<b>Replay this failure:</b></p><pre>trial replay t1</pre>',
+      '<b>Replay this failure:</b></p><div class="command"><pre tabindex="0">trial replay t1</pre><button',
       'its unsynced writes)</span></td><td class="number">3</td>',
       '<td>disk-full: <span class="dim">',
       '2 h of virtual time in 5 s: 2 trials and 100 events a second.',
@@ -92,7 +92,7 @@ describe('the page of a campaign', () => {
     const evil = page('<script>"\'&')
     expectSelfContained(evil)
     expect(tagsOf(evil).map(({ name }) => name)).toEqual(tagsOf(tame).map(({ name }) => name))
-    expect(page('', 'runs/t4 x/report.html')).toContain('<a href="runs/t4 x/report.html">gone</a>')
+    expect(page('', 'runs/t4 x/report.html')).toContain('<a href="runs/t4 x/report.html" id="t4 x">gone</a>')
   })
 })
 

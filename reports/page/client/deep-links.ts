@@ -1,6 +1,7 @@
 /**
  * Keeps the URL fragment in sync with the selected step and tab. The first change adds an entry to the browser's
- * history, and later ones replace it. So Back leads to the report as it opened, and then to the page before it.
+ * history, and later ones replace it. Each link in the details of a step adds another, so Back retraces those links,
+ * and then leads to the report as it opened.
  */
 import { hashOf, parseHash, type ShownState } from './moment-link.ts'
 import type { TimeView } from './time-view.ts'
@@ -22,8 +23,9 @@ interface Page {
 export function linkToAddress(view: TimeView, { messageCount, tabs, reveal }: Page): void {
   const opening = shownBy(view)
   const namesSomething = ({ step, t, tab = '' }: ShownState): boolean => (step ?? t) !== undefined || tabs.includes(tab)
-  const show = ({ step = 0, t, m = -1, tab = '' }: ShownState): void => {
+  const show = ({ step = 0, t, m = -1, tab = '', without }: ShownState): void => {
     view.isPlaying = false
+    view.without = without
     if (tabs.includes(tab)) view.tab = tab
     if (view.stepTimes[step - 1] !== undefined) view.select(step - 1)
     else if (t !== undefined) view.go(t, m < messageCount ? m : -1)
@@ -49,15 +51,16 @@ export function linkToAddress(view: TimeView, { messageCount, tabs, reveal }: Pa
     if (!namesSomething(named) || event.ctrlKey || event.metaKey || event.shiftKey || event.defaultPrevented) return
     event.preventDefault()
     const leavesTab = STATIC_TABS.includes(view.tab) || (view.tab === 'what-if' && named.step !== undefined)
-    show({ ...named, tab: named.tab ?? (leavesTab ? 'step' : undefined) })
+    if (link!.closest('#app') !== null) address.keepEntry()
+    show({ ...named, tab: named.tab ?? (leavesTab ? 'step' : undefined), without: view.without })
     reveal()
   })
   view.onChange(() => address.write(hashOf(shownBy(view))))
 }
 
-function shownBy({ selected, cursor, message, tab }: TimeView): ShownState {
+function shownBy({ selected, cursor, message, tab, without }: TimeView): ShownState {
   const position = selected >= 0 ? { step: selected + 1 } : { t: cursor, m: message < 0 ? undefined : message }
-  return { ...position, tab: tab || undefined }
+  return { ...position, tab: tab || undefined, without }
 }
 
 class Address {
@@ -65,6 +68,7 @@ class Address {
   #wanted: string
   #known = location.hash
   #isAdopting = false
+  #isEntryKept = false
   #pause: ReturnType<typeof setTimeout> | undefined
 
   constructor(shown: string) {
@@ -81,6 +85,14 @@ class Address {
     this.#known = location.hash
   }
 
+  /** Completes the current entry of the history, so that the next change adds a new one. */
+  keepEntry(): void {
+    if (this.#pause !== undefined && this.#wanted !== this.#known) this.#flush()
+    clearTimeout(this.#pause)
+    this.#pause = undefined
+    this.#isEntryKept = true
+  }
+
   write(hash: string): void {
     if (this.#isAdopting || hash === this.#wanted) return
     this.#wanted = hash
@@ -91,8 +103,10 @@ class Address {
     // Another fragment means that the reader has gone back, and its `hashchange` event has not fired yet.
     if (location.hash !== this.#known) return
     const hash = (this.#known = this.#wanted)
-    if (history.state === MOVED) history.replaceState(MOVED, '', hash)
+    if (history.state === MOVED && !this.#isEntryKept) history.replaceState(MOVED, '', hash)
     else history.pushState(MOVED, '', hash)
+    this.#isEntryKept = false
+    clearTimeout(this.#pause)
     this.#pause = setTimeout(() => {
       this.#pause = undefined
       if (this.#wanted !== hash) this.#flush()

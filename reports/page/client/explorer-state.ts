@@ -14,7 +14,7 @@ export class ExplorerState extends TimeView {
   withRoutine = false
   /** The names of the hosts that the diagram hides. */
   hidden: ReadonlySet<string>
-  /** Names of the partitions with open logs, and of the lists and panels that are open. */
+  /** Names of the partitions with open logs, and of the lists, panels and records that are open. */
   unfolded: ReadonlySet<string>
   /** The first visible offset after the reader has scrolled a partition's logs. It applies only at that cursor time. */
   scrolled: { readonly partition: string; readonly time: number; readonly from: number } | null = null

@@ -1,5 +1,6 @@
 /** The interactive view of a simulated run: its diagram, and the state of the cluster at the selected time. */
 import { Component } from 'preact'
+import { count } from '../../../src/base/text/words.ts'
 import { Cluster } from './cluster.tsx'
 import { Controls } from './controls.tsx'
 import { Diagram } from './diagram/diagram.tsx'
@@ -47,8 +48,8 @@ export class StateAtCursor extends Component<{ readonly state: ExplorerState }> 
       <div class="state">
         <div class="partitions">
           <PartitionList state={state} names={own.slice(0, MAX_AT_ONCE)} />
-          <Folded state={state} names={own.slice(MAX_AT_ONCE)} title="more partitions" />
-          <Folded state={state} names={internal} title="internal partitions" />
+          <Folded state={state} names={own.slice(MAX_AT_ONCE)} title="more partition" />
+          <Folded state={state} names={internal} title="internal partition" />
           {state.run.data.involved?.replicas === false && (
             <button
               class="head fold"
@@ -85,7 +86,7 @@ function Folded({ state, names, title }: ListProps & { title: string }) {
   return (
     <>
       <button class="head fold" aria-expanded={isOpen} onClick={() => state.toggle(title)}>
-        {names.length} {title}
+        {count(names.length, title)}
       </button>
       {isOpen && <PartitionList state={state} names={names} />}
     </>

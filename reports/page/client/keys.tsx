@@ -1,4 +1,5 @@
 /** Handles the keyboard shortcuts of the HTML report, and renders the dialog that lists them. */
+import { isInView } from './keep-focus.ts'
 import type { TimeView } from './time-view.ts'
 
 const KEYS = [
@@ -32,9 +33,17 @@ export function listenToKeys(view: TimeView, showKeys: () => void): void {
     // If a tab has the focus, the tab list has already handled the arrow keys.
     if (act === undefined || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return
     if (target instanceof Element && target.closest(key === ' ' ? TAKES_SPACE : TAKES_KEYS) !== null) return
+    if (scrollsInstead(event)) return
     event.preventDefault()
     act()
   })
+}
+
+/** Space scrolls the page while the diagram is out of view, and the arrows scroll a focused box that is too narrow. */
+function scrollsInstead({ key, target }: KeyboardEvent): boolean {
+  if (key === ' ') return !isInView(document.querySelector('.diagram')!)
+  const box = key.startsWith('Arrow') && target instanceof Element ? target.closest('.picture') : null
+  return box !== null && box.scrollWidth > box.clientWidth
 }
 
 /**

@@ -10,6 +10,7 @@ import { linkToAddress } from './deep-links.ts'
 import { StateAtCursor, Explorer } from './explorer.tsx'
 import { ExplorerState } from './explorer-state.ts'
 import { filterLines } from './filter-lines.ts'
+import { keepFocus } from './keep-focus.ts'
 import { processRows } from './history/history-bars.ts'
 import { HistoryExplorer, historyTimes } from './history/history-explorer.tsx'
 import { KeyList, listenToKeys } from './keys.tsx'
@@ -26,15 +27,13 @@ import { TimeView } from './time-view.ts'
 import { WhatIfRuns } from './what-if.tsx'
 
 async function start(): Promise<void> {
-  const root = document.documentElement
-  root.classList.add('scripted')
   listenToPageButtons()
   const packed = document.getElementById('data')?.textContent ?? ''
   const tabs = makeTabs()
   tabs?.select(packed.trim() === '' ? 'events' : 'step')
   if (packed.trim() !== '') explore(await unpackText<PageContents>(packed), tabs)
   else if (tabs !== null) linkTabs(tabs)
-  root.dataset['ready'] = String(Math.round(performance.now()))
+  document.documentElement.dataset['ready'] = String(Math.round(performance.now()))
 }
 
 /** Without the data of its run, a page has only its tabs to link to. */
@@ -74,8 +73,11 @@ function explore(data: PageContents, tabs: Tabs | null): void {
   if (view instanceof ExplorerState && tabs !== null) fillTabs(view, tabs)
   const table = (): VNode => <Operations operations={operations} view={view} />
   draw(document.getElementById('operations-table'), <Live view={view} draw={table} />)
-  if (whatIf !== null && whatIf.variants.length > 0)
-    draw(document.getElementById('what-if-runs'), <WhatIfRuns whatIf={whatIf} />)
+  if (whatIf !== null && whatIf.variants.length > 0) {
+    const runs = (): VNode => <WhatIfRuns whatIf={whatIf} view={view} />
+    draw(document.getElementById('what-if-runs'), <Live view={view} draw={runs} />)
+  }
+  keepFocus()
   listenToKeys(view, showKeys)
   playWith(view)
   markSteps(view)

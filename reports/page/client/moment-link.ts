@@ -9,6 +9,8 @@ export interface ShownState {
   /** The index of the selected message. */
   readonly m?: number | undefined
   readonly tab?: string | undefined
+  /** As in `TimeView`. */
+  readonly without?: number | undefined
 }
 
 /** Ignores what it cannot read. A fragment that is only a name, such as `#environment`, names a tab. */
@@ -17,7 +19,7 @@ export function parseHash(hash: string): ShownState {
   const numberIn = (name: string): number | undefined =>
     /^\d{1,15}$/.test(fields.get(name) ?? '') ? Number(fields.get(name)) : undefined
   const tab = fields.get('tab') ?? /^#([\w-]+)$/.exec(hash)?.[1]
-  return { step: numberIn('step'), t: numberIn('t'), m: numberIn('m'), tab }
+  return { step: numberIn('step'), t: numberIn('t'), m: numberIn('m'), tab, without: numberIn('without') }
 }
 
 export const hashOf = (shown: ShownState): string =>

@@ -4,6 +4,7 @@
 export const DARK = matchMedia('(prefers-color-scheme: dark)')
 
 export function listenToPageButtons(): void {
+  document.documentElement.classList.add('scripted')
   withStorage(storage => setTheme(storage.getItem(THEME_KEY)))
   document.getElementById('theme')?.addEventListener('click', changeTheme)
   for (const button of document.querySelectorAll<HTMLButtonElement>('[data-copy]')) copyOnClick(button)
@@ -39,7 +40,7 @@ function copyOnClick(button: HTMLButtonElement): void {
   const label = button.textContent
   let timer: ReturnType<typeof setTimeout> | undefined
   button.addEventListener('click', async () => {
-    const text = document.getElementById(button.dataset['copy']!)?.textContent ?? ''
+    const text = (document.getElementById(button.dataset['copy']!) ?? button.previousElementSibling)?.textContent ?? ''
     // Fix the width, so that the neighbouring buttons do not move while this one has a shorter label.
     button.style.minWidth = `${button.getBoundingClientRect().width}px`
     button.textContent = (await copyText(text)) ? 'Copied' : 'Not allowed'

@@ -3,6 +3,7 @@ import type { PartitionTimeline } from '../../trace/timeline/timeline.ts'
 import { valueAt } from '../../trace/timeline/track.ts'
 import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
+import { Pager } from './pager.tsx'
 import { indexOf } from './replica-index.ts'
 import { changedOffset, logBounds, type OffsetCell, type LogTable, logTable } from './replica-logs.ts'
 
@@ -89,23 +90,16 @@ function Logs({ state, name, partition, isWide }: Props & { partition: Partition
   return (
     <div class="logs">
       {to - from < end - start && (
-        <div class="scroll">
-          <button disabled={from <= start} onClick={() => scroll(from - room)}>
-            ← earlier
-          </button>
-          <span class="dim">
-            offsets {from}–{to - 1}; the log has {start}–{end - 1}
-          </span>
-          <button disabled={to >= end} onClick={() => scroll(to)}>
-            later →
-          </button>
-        </div>
+        <Pager earlier={from > start && (() => scroll(from - room))} later={to < end && (() => scroll(to))}>
+          offsets {from}–{to - 1}; the log has {start}–{end - 1}
+        </Pager>
       )}
       {end === start ? (
         <p class="dim">The logs are empty.</p>
       ) : (
         <LogRows state={state} name={name} table={table} width={width} />
       )}
+      <OpenedCells state={state} name={name} table={table} />
       {problems.map(text => (
         <p class="problem" key={text}>
           {text}
@@ -153,7 +147,13 @@ function LogRows({ state, name, table, width }: Props & { table: LogTable; width
               {host} <em>{isLeader ? 'leader' : isInSync ? '' : 'not in ISR'}</em>
             </th>
             {cells.map(cell => (
-              <Cell key={cell.offset} cell={cell} isLastCommitted={cell.offset === highWatermark - 1} />
+              <Cell
+                key={cell.offset}
+                state={state}
+                id={cellId(name, host, cell)}
+                cell={cell}
+                isLastCommitted={cell.offset === highWatermark - 1}
+              />
             ))}
             <td class="mark">HW {highWatermark}</td>
           </tr>
@@ -172,16 +172,39 @@ function LogRows({ state, name, table, width }: Props & { table: LogTable; width
   )
 }
 
-function Cell({ cell, isLastCommitted }: { cell: OffsetCell; isLastCommitted: boolean }) {
+/** The key of a cell in `unfolded`. */
+const cellId = (partition: string, host: string, { offset }: OffsetCell): string => `${partition} ${host} ${offset}`
+
+interface CellProps extends Pick<Props, 'state'> {
+  readonly id: string
+  readonly cell: OffsetCell
+  readonly isLastCommitted: boolean
+}
+
+function Cell({ state, id, cell, isLastCommitted }: CellProps) {
   const { kind, text, epoch, isNew, title } = cell
   const isGone = kind === 'missing' || kind === 'empty'
   return (
     <td class={`cell ${kind}${isNew ? ' fresh' : ''}${isLastCommitted ? ' committed' : ''}`} title={title}>
-      <div>
-        {kind === 'missing' && <b>missing</b>}
-        {isGone ? text !== '' && <s>{text}</s> : <span>{text}</span>}
-        {epoch !== null && <small>epoch {epoch}</small>}
-      </div>
+      {text === '' ? (
+        kind === 'missing' && <b>missing</b>
+      ) : (
+        <button name="record" aria-expanded={state.unfolded.has(id)} onClick={() => state.toggle(id)}>
+          {kind === 'missing' && <b>missing</b>}
+          {isGone ? <s>{text}</s> : <span>{text}</span>}
+          {epoch !== null && <small>epoch {epoch}</small>}
+        </button>
+      )}
     </td>
   )
+}
+
+/** A cell has room for only a few characters, so the whole record stands below the table. */
+function OpenedCells({ state, name, table }: Props & { table: LogTable }) {
+  const texts = table.rows.flatMap(({ host, cells }) =>
+    cells
+      .filter(cell => cell.text !== '' && state.unfolded.has(cellId(name, host, cell)))
+      .map(({ title }) => `${host}: ${title}`),
+  )
+  return <div aria-live="polite">{texts.length > 0 && <pre>{texts.join('\n\n')}</pre>}</div>
 }

@@ -110,11 +110,10 @@ interface Context {
 }
 
 function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: number): OffsetCell {
-  const { partition, time } = context
+  const { time } = context
   const batch = replica.held(offset, time)
   if (batch === undefined) return emptyCell(context, host, replica, offset)
   const text = nameOf(context, batch, offset)
-  const whole = context.ids === undefined ? text : contentOf(partition, batch, offset)
   const producer =
     batch.producerId < 0
       ? ''
@@ -126,7 +125,7 @@ function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: n
     text,
     epoch: batch.leaderEpoch,
     isNew: batch.from === time,
-    title: `${whole}\noffset ${offset}, epoch ${batch.leaderEpoch}${producer}, appended ${shownTime(batch.from)}`,
+    title: `${wholeOf(context, batch, offset)}\noffset ${offset}, epoch ${batch.leaderEpoch}${producer}, appended ${shownTime(batch.from)}`,
   }
 }
 
@@ -144,12 +143,18 @@ function emptyCell(context: Context, host: string, replica: ReplicaIndex, offset
     text: left === undefined || wasCleaned ? '' : nameOf(context, left, offset),
     epoch: null,
     isNew: left?.gone.time === time,
-    title: left === undefined ? '' : `${left.gone.how} ${shownTime(left.gone.time)}`,
+    title:
+      left === undefined
+        ? ''
+        : `${wholeOf(context, left, offset)}\noffset ${offset}, ${left.gone.how} ${shownTime(left.gone.time)}`,
   }
 }
 
 const isCompacted = (replica: ReplicaIndex, offset: number, time: number): boolean =>
   replica.left(offset, time)?.gone.how === 'compacted'
+
+const wholeOf = (context: Context, batch: BatchCell, offset: number): string =>
+  context.ids === undefined ? nameOf(context, batch, offset) : contentOf(context.partition, batch, offset)
 
 function nameOf({ partition, ids }: Context, batch: BatchCell, offset: number): string {
   const text = contentOf(partition, batch, offset)

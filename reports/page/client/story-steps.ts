@@ -1,4 +1,5 @@
 /** Marks the selected step of the story. The steps themselves are static HTML. */
+import { focusDetails, isInView } from './keep-focus.ts'
 import type { TimeView } from './time-view.ts'
 
 export function markSteps(view: TimeView): void {
@@ -15,19 +16,33 @@ export function markSteps(view: TimeView): void {
     marked = view.selected
     mark()
     // On a narrow screen the story is above the diagram, and scrolling to it would hide the diagram.
-    if (isBeside()) steps[marked]?.scrollIntoView({ block: 'nearest' })
+    if (isBeside() && !isPointedAt()) steps[marked]?.scrollIntoView({ block: 'nearest' })
   })
+  for (const step of steps) step.addEventListener('pointerdown', keepPageHeight)
 }
 
 const isBeside = (): boolean => getComputedStyle(document.getElementById('app')!).position === 'sticky'
 
+const isPointedAt = (): boolean => document.querySelector('.step.here:hover') !== null
+
+/** The details of the next step may be shorter, and the browser would then scroll the page. */
+function keepPageHeight(): void {
+  const screen = document.querySelector<HTMLElement>('.screen')!
+  screen.style.minHeight = `${innerHeight - screen.getBoundingClientRect().top}px`
+}
+
 /** Scrolls as little as shows the diagram with the tab below it, and if there is room the selected step too. */
 export function revealStep(): void {
+  // The reader may want to click the next step, so the list holds still under the pointer.
+  if (isBeside() && isPointedAt()) return
   requestAnimationFrame(() => {
     const app = document.getElementById('app')!
-    if (!isBeside()) return app.scrollIntoView({ block: 'start' })
-    const { top, bottom } = app.getBoundingClientRect()
-    scrollBy(0, Math.min(top - 4, Math.max(0, bottom - innerHeight)))
-    document.querySelector('.step.here')?.scrollIntoView({ block: 'nearest' })
+    if (isBeside()) {
+      const { top, bottom } = app.getBoundingClientRect()
+      scrollBy(0, Math.min(top - 4, Math.max(0, bottom - innerHeight)))
+      document.querySelector('.step.here')?.scrollIntoView({ block: 'nearest' })
+    } else app.scrollIntoView({ block: 'start' })
+    const { activeElement, body } = document
+    if (activeElement !== body && !isInView(activeElement!)) focusDetails()
   })
 }

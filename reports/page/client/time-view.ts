@@ -31,6 +31,8 @@ export class TimeView {
   readonly stepTimes: readonly number[]
   /** The id of the open tab. It is empty on a page without tabs. */
   tab = ''
+  /** The number of the run that the tab "What if" compares, counted from 1, once the reader has chosen one. */
+  without: number | undefined
   /** The index of the selected message, or -1. */
   message = -1
   /** Width of the explorer in pixels. */

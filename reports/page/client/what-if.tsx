@@ -5,20 +5,27 @@ import { foldEvents } from '../sections/fold-events.ts'
 import { shownTime } from '../shown-time.ts'
 import { endingOf, isInBoth } from '../variants.ts'
 import { Sentence } from './sentence.tsx'
+import type { TimeView } from './time-view.ts'
 
-interface State {
-  /** Index of the variant beside the failing run. */
-  readonly chosen: number
-  /** Indices of the stretches of equal events (see `foldEvents`) that the reader has unfolded. */
-  readonly open: readonly number[]
+interface Props {
+  readonly whatIf: WhatIf
+  readonly view: TimeView
 }
 
-export class WhatIfRuns extends Component<{ readonly whatIf: WhatIf }, State> {
-  override state: State = { chosen: this.props.whatIf.nearest ?? 0, open: [] }
+interface State {
+  /** The stretches of equal events (see `foldEvents`) that the reader has unfolded, each with the index of its run. */
+  readonly open: readonly string[]
+}
+
+export class WhatIfRuns extends Component<Props, State> {
+  override state: State = { open: [] }
 
   render() {
-    const { variants } = this.props.whatIf
-    const { chosen, open } = this.state
+    const { whatIf, view } = this.props
+    const { variants, nearest } = whatIf
+    const { open } = this.state
+    const { without = 0 } = view
+    const chosen = variants[without - 1] === undefined ? (nearest ?? 0) : without - 1
     const { events } = variants[chosen]!
     return (
       <div class="what-if">
@@ -29,7 +36,7 @@ export class WhatIfRuns extends Component<{ readonly whatIf: WhatIf }, State> {
               key={index}
               variant={variant}
               isChosen={index === chosen}
-              choose={() => this.setState({ chosen: index, open: [] })}
+              choose={() => view.change({ without: index + 1 })}
             />
           ))}
         </fieldset>
@@ -42,12 +49,12 @@ export class WhatIfRuns extends Component<{ readonly whatIf: WhatIf }, State> {
           </thead>
           <tbody>
             {foldEvents(events).map((stretch, index) =>
-              stretch.length === 1 || open.includes(index) ? (
+              stretch.length === 1 || open.includes(`${chosen} ${index}`) ? (
                 stretch.map((event, place) => <EventRow key={`${index} ${place}`} event={event} />)
               ) : (
                 <tr class="folded" key={index}>
                   <td colSpan={2}>
-                    <button onClick={() => this.setState({ open: [...open, index] })}>
+                    <button onClick={() => this.setState({ open: [...open, `${chosen} ${index}`] })}>
                       {stretch.length} events are the same
                     </button>
                   </td>

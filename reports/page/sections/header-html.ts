@@ -1,21 +1,17 @@
 /** Renders the top bar of the HTML report, which shows the outcome in plain words and the cluster that was tested. */
+import { HARM_WORDS, harmOf, type RecordHarm } from '../../../checkers/catalogue/record-harms.ts'
 import { escapeHtml } from '../../html/escape.ts'
 import type { ReportModel } from '../../report-model.ts'
+import { THEME_BUTTON } from '../page-text.ts'
 import { brokersHtml } from './server-logs-html.ts'
 
-const HARMS: Readonly<Record<string, readonly string[]>> = {
-  'loses records': [
-    'lost-write',
-    'unseen',
-    'unconfirmed-loss',
-    'expired-early',
-    'vanished-read',
-    'missing-output',
-    'never-handled',
-  ],
-  duplicates: ['duplicate', 'duplicate-output', 'handled-twice'],
-  reorders: ['reorder', 'nonmonotonic-send', 'int-nonmonotonic-send', 'out-of-order'],
-  'gets stuck': ['no-progress'],
+/** These anomalies have no row in `trial guarantees`. */
+const FURTHER_HARMS: Readonly<Record<string, RecordHarm>> = {
+  'never-handled': 'loss',
+  'handled-twice': 'duplicate',
+  'nonmonotonic-send': 'reorder',
+  'int-nonmonotonic-send': 'reorder',
+  'out-of-order': 'reorder',
 }
 
 export function headerHtml(model: ReportModel, campaign?: string): string {
@@ -29,15 +25,24 @@ export function headerHtml(model: ReportModel, campaign?: string): string {
 <strong class="badge ${colour}" data-outcome="${outcome}">${words}</strong>
 ${name}<span id="cluster" data-simulated="${realKafka === undefined}">${cluster}</span>
 <span class="dim wide">${escapeHtml(workload)}, seed <span id="seed">${escapeHtml(seed)}</span></span>
-${back}<button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
+${back}${THEME_BUTTON}
 </header>`
 }
 
+function harmWords({ verdict: { anomaly }, isOwnAnomaly, historyChecker }: ReportModel): string | undefined {
+  if (isOwnAnomaly === true) return undefined
+  if (anomaly === 'no-progress') return 'gets stuck'
+  // A user's operations may be nonlinearizable for other reasons than a stale read.
+  if (historyChecker !== undefined && anomaly === 'nonlinearizable') return 'not linearizable'
+  const harm = harmOf(anomaly) ?? FURTHER_HARMS[anomaly]
+  return harm && HARM_WORDS[harm]
+}
+
 /** Only a run without anomalies is green. Data loss is red even if the settings permit it. */
-function badgeOf({ verdict, isOwnAnomaly }: ReportModel): readonly [outcome: string, colour: string, words: string] {
-  const { badge, excuse, isClusterBug, isClientBug, anomaly } = verdict
-  const harms = isOwnAnomaly === true ? [] : Object.entries(HARMS)
-  const harm = harms.find(([, ids]) => ids.includes(anomaly))?.[0]
+function badgeOf(model: ReportModel): readonly [outcome: string, colour: string, words: string] {
+  const { badge, excuse, isClusterBug, isClientBug, risk } = model.verdict
+  const harm = harmWords(model)
+  if (risk !== undefined) return ['risk', 'warn', 'risk']
   if (isClusterBug === true) return ['cluster-bug', 'bad', 'cluster bug']
   if (badge === 'UNKNOWN') return ['unknown', 'warn', 'no verdict']
   if (excuse === 'known') return ['known', 'warn', isClientBug === true ? 'known client bug' : 'known issue of Kafka']

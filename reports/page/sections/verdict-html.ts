@@ -11,7 +11,8 @@ import { frameHtml, leadsWithContradiction } from './story-html.ts'
 
 export function verdictHtml(model: ReportModel): string {
   const { verdict } = model
-  const hasFinding = verdict.excuse !== null || (verdict.badge !== 'VALID' && verdict.badge !== 'UNKNOWN')
+  const hasFinding =
+    verdict.excuse !== null || verdict.risk !== undefined || (verdict.badge !== 'VALID' && verdict.badge !== 'UNKNOWN')
   return `<section class="verdict" aria-label="Verdict">
 <h1>${sentence(verdict.whatBroke)}</h1>
 <p class="promise">${promiseHtml(model)}</p>${clusterNoteHtml(verdict)}${realKafkaNoteHtml(model)}
@@ -32,11 +33,13 @@ function answersHtml(model: ReportModel): string {
       ...(source !== undefined && (source !== sourceOfCause(model.verdict) || cause.callers) && { source }),
     })),
   )
-  const { settings, when, wrongClocks } = model.verdict
+  const { settings, when, wrongClocks, risk } = model.verdict
   const clocks =
     wrongClocks === undefined ? '' : `<div id="clocks"><h2>Clocks</h2><p>${sentence(wrongClocks.text)}</p></div>`
   const conditions =
-    when === undefined ? '' : `<div id="conditions"><h2>Conditions</h2><p>${sentence(when.text)}</p></div>`
+    risk === undefined
+      ? when && box('conditions', 'Conditions', `<p>${sentence(when.text)}</p>`)
+      : box('conditions', 'When', `<p>${sentence(risk.text)}</p>`)
   const needed =
     settings === undefined ? '' : `<div id="settings"><h2>Deciding settings</h2><p>${sentence(settings.text)}</p></div>`
   const fixes = [...new Set(causes.flatMap(({ fix }) => fix ?? []))].map(fix => `<p>${sentence(fix)}</p>`)
@@ -134,6 +137,8 @@ export function clusterNoteHtml({
 
 function promiseHtml({ verdict, isOwnAnomaly, historyChecker, picture, hostLabels }: ReportModel): string {
   const { badge, anomaly, excuse, promise, isClientBug, knownIssue } = verdict
+  if (verdict.risk !== undefined)
+    return `<b>A risk fails no campaign.</b> It is a failure with <code>${escapeHtml(verdict.risk.require)}</code>.`
   if (badge === 'UNKNOWN') return 'The run could not be checked completely, so it does not count as valid.'
   if (isClientBug === true) return 'This is a known bug of your client library; the trial counts as valid.'
   if (verdict.isLostByKafka === true)

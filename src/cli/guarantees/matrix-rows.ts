@@ -6,7 +6,7 @@ import type { OutcomeCase } from '../../base/outcome.ts'
 import { count, listed } from '../../base/text/words.ts'
 import { type GuaranteeRow, QUESTIONS } from '../../campaign/guarantee-row.ts'
 import type { RowOutcome } from '../../campaign/measure-row.ts'
-import { anomalyWords, type RecordHarm, harmOf } from '../../campaign/harms.ts'
+import { anomalyWords, HARM_WORDS, type RecordHarm, harmOf } from '../../../checkers/catalogue/record-harms.ts'
 import { breaksClaim, harmsToClaim, issuesOfRow } from '../../campaign/row-issues.ts'
 import { ISSUE_NEEDS } from '../../catalogue/known-issues/generated/needs.ts'
 import { kindOfIssue, needsOfIssue, wasSeenOnKafka } from '../../catalogue/known-issues/issue-needs.ts'
@@ -17,11 +17,11 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import type { RowReports } from './row-reports.ts'
 
 export const VERDICTS = {
-  loss: { word: 'loses records', tone: 'bad', meaning: 'a trial shows a lost record' },
-  duplicate: { word: 'duplicates', tone: 'warning', meaning: 'a trial shows a duplicate' },
-  reorder: { word: 'reorders', tone: 'warning', meaning: 'a trial shows records out of order' },
-  aborted: { word: 'reads aborted', tone: 'warning', meaning: 'a consumer got a record of an aborted transaction' },
-  stale: { word: 'stale reads', tone: 'warning', meaning: 'a trial shows a history that is not linearizable' },
+  loss: { word: HARM_WORDS.loss, tone: 'bad', meaning: 'a trial shows a lost record' },
+  duplicate: { word: HARM_WORDS.duplicate, tone: 'warning', meaning: 'a trial shows a duplicate' },
+  reorder: { word: HARM_WORDS.reorder, tone: 'warning', meaning: 'a trial shows records out of order' },
+  aborted: { word: HARM_WORDS.aborted, tone: 'warning', meaning: 'a consumer got a record of an aborted transaction' },
+  stale: { word: HARM_WORDS.stale, tone: 'warning', meaning: 'a trial shows a history that is not linearizable' },
   holds: { word: 'no violation found', tone: 'good', meaning: 'evidence from these trials, and no proof' },
   broken: { word: 'VIOLATION', tone: 'bad', meaning: 'a trial broke what Kafka guarantees' },
   missing: { word: 'NOT SHOWN', tone: 'neutral', meaning: 'no trial showed the expected anomaly' },

@@ -269,7 +269,11 @@ function filesOf(
     `${lines.join('\n')}\n`,
   ])
   return {
-    [PAGE_FILE]: failurePage(run, whatIf, campaignPage && `../${campaignPage}`),
+    [PAGE_FILE]: failurePage(
+      run,
+      whatIf,
+      campaignPage && `../${campaignPage}#${encodeURIComponent(basename(dirname(report)))}`,
+    ),
     'verdict.json': jsonFile({ ...found, findings: findings.map(storedFinding), owed, digests, marks, faults }),
     // On a running cluster, the history says itself how all of it is checked.
     ...(run.realKafka?.address === undefined

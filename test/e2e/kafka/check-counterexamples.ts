@@ -6,7 +6,7 @@
 import { Command } from 'commander'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { measureGuarantees, rowsToRun } from '../../../src/campaign/guarantees.ts'
-import { harmOf } from '../../../src/campaign/harms.ts'
+import { harmOf } from '../../../checkers/catalogue/record-harms.ts'
 import type { RowOutcome } from '../../../src/campaign/measure-row.ts'
 import { storedPlans } from '../../../src/campaign/stored-plans.ts'
 import { changedSettingsOf } from '../../../src/config/settings/plan-settings.ts'

@@ -119,7 +119,7 @@ it('moves the cursor by events and steps, and the diagram along', () => {
 
 it('stays small, and keeps the licence of Preact', () => {
   const { script } = clientScript()
-  expect(script.length).toBeLessThanOrEqual(76 * 1024)
+  expect(script.length).toBeLessThanOrEqual(80 * 1024)
   expect(script).toContain(readFileSync('node_modules/preact/LICENSE', 'utf8').trim())
 })
 

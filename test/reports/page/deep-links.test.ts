@@ -32,7 +32,11 @@ function openPage(hash = '') {
     entries.pop()
     replaceState(entries.at(-1)!.state, '', entries.at(-1)!.hash)
   }
-  return { view, entries, goBack, reportAddress: () => events.dispatchEvent(new Event('hashchange')) }
+  const click = (href: string, isInDetails: boolean): void => {
+    const link = { getAttribute: () => href, closest: () => (isInDetails ? {} : null) }
+    events.dispatchEvent(Object.defineProperty(new Event('click'), 'target', { value: { closest: () => link } }))
+  }
+  return { view, entries, click, goBack, reportAddress: () => events.dispatchEvent(new Event('hashchange')) }
 }
 
 describe('the address of a report', () => {
@@ -51,6 +55,23 @@ describe('the address of a report', () => {
     view.change({ tab: 'logs' })
     vi.runAllTimers()
     expect(entries.map(({ hash }) => hash)).toEqual(['', '#step=1&tab=logs'])
+  })
+
+  it('adds an entry for each link in the details of a step, so that Back retraces them', () => {
+    const { entries, click } = openPage()
+    click('#step=1', false)
+    click('#step=3', false)
+    click('#step=2', true)
+    click('#step=1', true)
+    vi.runAllTimers()
+    expect(entries.map(({ hash }) => hash)).toEqual(['', '#step=3&tab=step', '#step=2&tab=step', '#step=1&tab=step'])
+  })
+
+  it('has the choice in "What if"', () => {
+    const { view, entries } = openPage('#step=1&without=2')
+    expect(view.without).toBe(2)
+    view.change({ without: 3 })
+    expect(entries.at(-1)!.hash).toBe('#step=1&tab=step&without=3')
   })
 
   it.each([

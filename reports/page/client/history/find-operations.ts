@@ -12,6 +12,9 @@ export interface OperationQuery {
   readonly isDescending: boolean
 }
 
+/** The history's `ok` only says that an operation has returned, and not that a checker accepts its result. */
+export const OUTCOMES = { ok: 'returned', fail: '✕ failed', info: '? unknown' } as const
+
 const texts = new WeakMap<PageOperation, string>()
 
 /** Returns the text that the search is matched against. */
@@ -19,7 +22,7 @@ function textOf(operation: PageOperation): string {
   let text = texts.get(operation)
   if (text === undefined) {
     const { host, process, f, outcome, value, result, source } = operation
-    text = [host, process, f, outcome, value, result, source ?? ''].join(' ').toLowerCase()
+    text = [host, process, f, outcome, OUTCOMES[outcome], value, result, source ?? ''].join(' ').toLowerCase()
     texts.set(operation, text)
   }
   return text

@@ -1,7 +1,8 @@
-/** The operations of the clients as a table; only the rows in sight are in the document. */
+/** The operations of the clients as a table, a page of rows at a time. */
 import { Component } from 'preact'
 import type { PageOperation } from '../../page-data.ts'
-import { findOperations, type OperationColumn, type OperationQuery } from './find-operations.ts'
+import { findOperations, type OperationColumn, type OperationQuery, OUTCOMES } from './find-operations.ts'
+import { Pager } from '../pager.tsx'
 import type { TimeView } from '../time-view.ts'
 
 interface Props {
@@ -17,47 +18,35 @@ const COLUMNS: readonly (readonly [OperationColumn, string])[] = [
   ['outcome', 'outcome'],
 ]
 const ALL: OperationQuery = { search: '', show: '', sortBy: 'from', isDescending: false }
-/** Rows that are drawn above the first visible one, so that scrolling up shows no gap. */
-const ROWS_ABOVE = 8
-/** Rows that are drawn from the first visible one on. Fewer fit into the table, so scrolling down shows no gap. */
-const ROWS_FROM_TOP = 34
-const NARROW = 680
+const PAGE = 100
 
 interface State {
   readonly query: OperationQuery
   readonly found: readonly PageOperation[]
-  /** How far the table is scrolled, in pixels. */
-  readonly top: number
+  /** The index in `found` of the first row. */
+  readonly first: number
 }
 
 export class Operations extends Component<Props, State> {
-  override state: State = { query: ALL, found: findOperations(this.props.operations, ALL), top: 0 }
-  #table: HTMLDivElement | null = null
+  override state: State = { query: ALL, found: findOperations(this.props.operations, ALL), first: 0 }
 
   render() {
     const { operations, view } = this.props
-    const { query, found, top } = this.state
-    const rowHeight = view.width < NARROW ? 46 : 29
-    const first = Math.max(0, Math.floor(top / rowHeight) - ROWS_ABOVE)
-    const rows = found.slice(first, first + ROWS_ABOVE + ROWS_FROM_TOP)
+    const { query, found, first } = this.state
+    const end = Math.min(found.length, first + PAGE)
+    const turn = (by: number) => () => this.setState({ first: first + by })
     return (
       <>
         <Search query={query} change={part => this.#change(part)} count={`${found.length} of ${operations.length}`} />
-        <div
-          class="table"
-          role="table"
-          aria-label="Operations"
-          aria-rowcount={found.length + 1}
-          ref={table => void (this.#table = table)}
-          tabIndex={0}
-          onScroll={event => this.setState({ top: event.currentTarget.scrollTop })}
-        >
+        {found.length > PAGE && (
+          <Pager earlier={first > 0 && turn(-PAGE)} later={end < found.length && turn(PAGE)}>
+            rows {first + 1}–{end}
+          </Pager>
+        )}
+        <div class="table" role="table" aria-label="Operations" aria-rowcount={found.length + 1}>
           <Header query={query} change={part => this.#change(part)} />
-          <div
-            role="rowgroup"
-            style={{ height: `${found.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}
-          >
-            {rows.map((operation, index) => (
+          <div role="rowgroup">
+            {found.slice(first, end).map((operation, index) => (
               <Row key={operation.index} operation={operation} view={view} position={first + index + 2} />
             ))}
           </div>
@@ -68,8 +57,7 @@ export class Operations extends Component<Props, State> {
 
   #change(part: Partial<OperationQuery>): void {
     const query = { ...this.state.query, ...part }
-    this.#table!.scrollTop = 0
-    this.setState({ query, found: findOperations(this.props.operations, query), top: 0 })
+    this.setState({ query, found: findOperations(this.props.operations, query), first: 0 })
   }
 }
 
@@ -92,7 +80,7 @@ function Search({ query, change, count }: QueryProps & { count: string }) {
       <select aria-label="Outcome" value={query.show} onChange={event => change({ show: event.currentTarget.value })}>
         <option value="">every outcome</option>
         <option value="marked">of the finding</option>
-        <option value="ok">ok</option>
+        <option value="ok">returned</option>
         <option value="fail">failed</option>
         <option value="info">unknown</option>
       </select>
@@ -125,8 +113,6 @@ function Header({ query, change }: QueryProps) {
   )
 }
 
-const OUTCOMES = { ok: '✓ ok', fail: '✕ failed', info: '? unknown' } as const
-
 interface RowProps {
   readonly operation: PageOperation
   readonly view: TimeView
@@ -139,7 +125,7 @@ function Row({ operation, view, position }: RowProps) {
   const content = result === '' || result === value ? value : value === '' ? result : `${value} → ${result}`
   const name = `entry${part === 'none' ? '' : ` ${part}`}${isCurrent ? ' current' : ''}`
   return (
-    <div role="row" class={name} aria-rowindex={position} title={[content, source ?? ''].join('\n').trim()}>
+    <div role="row" class={name} aria-rowindex={position} title={source ?? undefined}>
       <span role="cell">
         <a href={`#t=${to ?? from}`}>{view.shown(from)}</a>
       </span>

@@ -1,6 +1,14 @@
-/** What an anomaly means for the records of a user, in the words of `trial guarantees`. */
+/** What an anomaly means for the records of a user, in the words of `trial guarantees` and of a report's badge. */
 
-export type RecordHarm = 'loss' | 'duplicate' | 'reorder' | 'aborted' | 'stale'
+export const HARM_WORDS = {
+  loss: 'loses records',
+  duplicate: 'duplicates',
+  reorder: 'reorders',
+  aborted: 'reads aborted',
+  stale: 'stale reads',
+} as const
+
+export type RecordHarm = keyof typeof HARM_WORDS
 
 const ENTRIES: Readonly<Record<string, readonly [RecordHarm, words: string]>> = {
   'unconfirmed-loss': ['loss', 'a record is lost without an error'],
