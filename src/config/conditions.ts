@@ -102,6 +102,7 @@ export interface ServiceFacts {
   readonly feeding: Feeding
   readonly input: InputFacts
   readonly hasRequests: boolean
+  readonly hasApi?: boolean
   /** The user's `check` may rely on the input of the definition, so runs with an input variant leave it out. */
   readonly hasCheck?: boolean
   /** What a `check` or an arbitrary switches off. Each reason ends with the remedy. */

@@ -41,8 +41,8 @@ export interface InjectionPoint {
   readonly protocol: 'kafka' | 'http' | DatabaseName | 'sqlite' | 'database'
   /** Only of a workload with several clients: points of another client, at each of which the sweep ends a pause here. */
   readonly untils?: readonly string[]
-  /** Only of a workload's client, or of a module that performs generated operations. */
-  readonly ofClient?: { readonly readsClock: boolean }
+  /** Only of a workload's client, or of a simulated service with a generator or an API. */
+  readonly ofClient?: { readonly readsClock: boolean; readonly servesApi?: true }
   /** Only if there are several real programs. The name then ends with it: `before OffsetCommit in payments`. */
   readonly program?: string | undefined
   /** It is a call to another program. */
@@ -108,6 +108,10 @@ export interface InputAims {
 
 export const withViews = <T extends InjectionPoint>(points: readonly T[]): readonly T[] =>
   points.map(point => (point.kind === 'fetch' ? { ...point, buildsView: true } : point))
+
+/** Client libraries read the clock themselves, so a run cannot tell whether a service's own code depends on it. */
+export const ofApi = <T extends InjectionPoint>(points: readonly T[]): readonly T[] =>
+  withViews(points).map(point => ({ ...point, ofClient: { readsClock: true, servesApi: true } }))
 
 export type OperandValue = number | string | boolean
 

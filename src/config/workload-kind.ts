@@ -24,6 +24,10 @@ export const isService = isOneOf('service', 'module', 'command')
 
 export const isSimulatedService = isOneOf('service', 'module')
 
+/** A simulated service with a `generator` or an `api`, whose operations have a history that is checked. */
+export const hasOperations = ({ kind, facts }: HasKind & { readonly facts?: { readonly hasApi?: boolean } }): boolean =>
+  kind === 'module' || (kind === 'service' && facts?.hasApi === true)
+
 export const hasCommand = isOneOf('command')
 
 /** Made by `defineWorkload` or `defineService`. */

@@ -216,6 +216,13 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     const step = { target: SENDER, stepMs: -CLOCK_STEP_MS, durationUs: WRONG_CLOCK_US }
     const strobe = { ...step, kind: 'clock-strobe', periodUs: STROBE_US } as const
     if (aim.isOnce) return [{ when: atPoint(aim), action: strobe }]
+    // Callers reach every instance of an API, so one of them has the lease already. While its clock is behind, it goes on
+    // serving after another has taken over. Any of them may be the holder, so they take turns.
+    if (aim.point.ofClient?.servesApi)
+      return aim.instances.map((host, at) => ({
+        when: { ...atPoint(aim), after: at * WRONG_CLOCK_US },
+        action: { ...step, kind: 'clock-step', target: { host } },
+      }))
     // Each clock has its own period, so that they differ. A lease from the future blocks all others, so that comes last.
     const strobes = aim.instances.map((host, at) => ({ ...strobe, target: { host }, periodUs: STROBE_US * (at + 1) }))
     const ahead = { ...step, kind: 'clock-step', stepMs: CLOCK_STEP_MS } as const

@@ -12,7 +12,7 @@ import { type InjectionPoint, inProgram } from '../../config/injection-point.ts'
 export const BASIC_FAULTS = ['kill', 'cut', 'pause', 'deploy', 'crash'] as const
 /** A sweep cycles through the faults in this order. The names are stored in replay tokens and reports. */
 export const EXPERIMENT_FAULTS = [...BASIC_FAULTS, 'refuse', 'delay', 'stall-replication', 'move-leader'] as const
-/** The sweep has these only for the clients of a workload, and for a module that performs generated operations. */
+/** The sweep has these only for the clients of a workload, and for a simulated service with a generator or an API. */
 const CLIENT_FAULTS = ['isolate', 'skew-clock'] as const
 export const SIMULATED_FAULTS = [...EXPERIMENT_FAULTS, ...CLIENT_FAULTS] as const
 export type ExperimentFault = (typeof SIMULATED_FAULTS)[number]

@@ -8,7 +8,7 @@ import {
   simulatedFamilyOf,
   WORKLOAD_FAULTS,
 } from './fault-catalogue.ts'
-import { type HasKind, isService } from '../../config/workload-kind.ts'
+import { type HasKind, hasOperations, isService } from '../../config/workload-kind.ts'
 
 /** The first of every three trials is random, so that even a short campaign has both kinds. */
 export const RANDOM_EVERY = 3
@@ -20,7 +20,7 @@ export const RANDOM_EVERY = 3
 export function sweptFaults(options: GenerateOptions, workload?: HasKind): readonly ExperimentFault[] {
   const { families, experiments = [], faultRate, chaosMs } = options
   const isUsual = allowsTypical(options) && faultRate === 'normal' && chaosMs === 0
-  const ofService = workload?.kind === 'module' ? SIMULATED_FAULTS : EXPERIMENT_FAULTS
+  const ofService = workload !== undefined && hasOperations(workload) ? SIMULATED_FAULTS : EXPERIMENT_FAULTS
   return (workload === undefined || isService(workload) ? ofService : WORKLOAD_FAULTS).filter(
     fault => experiments.includes(fault) || (isUsual && families.includes(simulatedFamilyOf(fault))),
   )

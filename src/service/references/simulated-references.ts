@@ -16,7 +16,7 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { RunObservation } from '../verdict/observation/observation.ts'
 import { observeRun } from '../verdict/observation/observe-run.ts'
 import { CALLER_HOST } from '../hosting/requests/sent-requests.ts'
-import { type StepPoint, type SurveyedPoints, withViews } from '../../config/injection-point.ts'
+import { ofApi, type StepPoint, type SurveyedPoints } from '../../config/injection-point.ts'
 import { type HideSecrets, PointSurvey } from '../../../workloads/injection/point-survey.ts'
 import { endpointsOf, withEndpoint } from '../hosting/injection/call-names.ts'
 import { loadOf } from '../hosting/workload/baseline-load.ts'
@@ -108,7 +108,7 @@ export class SimulatedReferences {
       return baseline.outsideOrigins?.find(outside => outside === origin)
     })
     return {
-      ...withAims(this.definition, this.definition.api ? withViews(points) : points, bySteps),
+      ...withAims(this.definition, this.definition.api ? ofApi(points) : points, bySteps),
       commitsByTimer,
       guards: closedGuards(this.coverage!, folder, hide),
       load: loadOf(baseline),

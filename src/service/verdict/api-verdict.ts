@@ -16,7 +16,7 @@ import { mayHaveWritten, openItemReads, writtenValue } from '../../../checkers/c
 import type { ApiCounts } from '../../../checkers/sinks.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { shortened } from '../../base/text/shortened.ts'
-import { apiOf, type ServiceApi } from '../hosting/api/service-api.ts'
+import { apiOf, isShrunk, type ServiceApi } from '../hosting/api/service-api.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { refusalsLine } from './baseline/refused-input.ts'
 import type { Check } from './check.ts'
@@ -26,15 +26,9 @@ import type { InputRecord } from '../record/service-record.ts'
 import { expectsFailures } from '../../config/expected-failure.ts'
 
 const MAX_SHOWN_LENGTH = 300
-/**
- * A plan with fewer calls counts as shrunk. It may have a single write, which its fault hits, and must still be able to
- * pass as a regression test.
- */
-const MIN_UNSHRUNK_CALLS = 8
 
 export const checkApi: Check = ({ definition, run, context, trial: { input }, references }) => {
   const api = apiOf(definition)
-  const fewestCalls = definition.records?.[0] ?? Infinity
   // Shrinking may have removed all calls.
   if (api === undefined || run.calls === undefined) return {}
   const baseline = references.baselineCalls ?? []
@@ -46,11 +40,13 @@ export const checkApi: Check = ({ definition, run, context, trial: { input }, re
   const { findings, ...checkerResult } = unreadable
     ? { findings: [], ...unreadable }
     : api.ofUser('the model', () => check(calls, api, context))
-  const isShrunk = calls.filter(({ final }) => !final).length < Math.min(MIN_UNSHRUNK_CALLS, fewestCalls)
   const unknown =
     reasonIn(checkerResult) ??
     coded('requests-failed', whyOperationAlwaysFails(api, calls, baseline, input)) ??
-    coded('requests-failed', whyReadsOrWritesAllFail(api, isShrunk ? [...calls, ...baseline] : calls)) ??
+    coded(
+      'requests-failed',
+      whyReadsOrWritesAllFail(api, isShrunk(definition, calls) ? [...calls, ...baseline] : calls),
+    ) ??
     coded('requests-failed', whyCallFailsWithoutFaults(baseline)) ??
     coded('requests-failed', whyCallIsRefused(definition, baseline)) ??
     skipped ??

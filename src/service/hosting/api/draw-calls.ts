@@ -30,6 +30,8 @@ const PAUSES_US = [0, 2, 20, 200].map(msToUs)
 /** This number is divisible by 1 to 7, so calls spread evenly over any usual number of instances. */
 const INSTANCE_CHOICES = 420
 
+type Defined = Pick<InputDefinition, 'definition'>
+
 export const storedCall = (operation: CallOperation): StoredCall => storedParts(operation) as StoredCall
 
 export function withCalls(drafts: Arbitrary<WorkloadDraft>, service: InputDefinition, shape: WorkloadShape) {
@@ -57,13 +59,15 @@ export function withCalls(drafts: Arbitrary<WorkloadDraft>, service: InputDefini
 
 /** Generates the calls of one run. */
 export class CallGenerator {
-  private readonly service: InputDefinition
+  private readonly service: Defined
   private readonly seed: number
   private readonly written = new Set<string>(['null'])
 
-  constructor(service: InputDefinition, seed: number) {
+  /** @param earlier calls whose values must not be written again */
+  constructor(service: Defined, seed: number, earlier: readonly CallOperation[] = []) {
     this.service = service
     this.seed = seed
+    for (const call of earlier) this.written.add(canonicalText(storedCall(call).value))
   }
 
   /**
@@ -114,7 +118,7 @@ export class CallGenerator {
 }
 
 /** Generates a value for the call's `argument`. The result also offers smaller values, for shrinking a failure. */
-export function generateCall(service: InputDefinition, operation: CallOperation, seed: number) {
+export function generateCall(service: Defined, operation: CallOperation, seed: number) {
   const { definition } = service
   const id = FIRST_ID + operation.id
   const source = evaluate(definition.api!.operations[operation.route]!.argument, id, null)

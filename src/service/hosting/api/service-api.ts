@@ -39,7 +39,13 @@ export type CallOperation = Extract<PlanOperation, { f: 'request' }>
 export const isCall = ({ api }: Pick<ServiceDefinition, 'api'>, operation: PlanOperation): boolean =>
   operation.f === 'request' && api !== undefined && Object.hasOwn(api.operations, operation.route)
 
-/** Final reads are not part of a plan, so they get ids above the highest id that a plan can have. */
+const MIN_UNSHRUNK_CALLS = 8
+
+/** A shrunk plan may have a single write, which its fault hits, and must still be able to pass as a regression test. */
+export const isShrunk = ({ records }: Pick<ServiceDefinition, 'records'>, calls: readonly ApiCall[]): boolean =>
+  calls.filter(({ final }) => !final).length < Math.min(MIN_UNSHRUNK_CALLS, records?.[0] ?? Infinity)
+
+/** The calls after the faults are not part of a plan, so they get ids above the highest id that a plan can have. */
 export const FIRST_FINAL_ID = FIRST_ID + 700_000
 
 export const asJson = (value: unknown): Json => JSON.parse(JSON.stringify(value) ?? 'null') as Json

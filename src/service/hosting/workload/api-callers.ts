@@ -1,18 +1,18 @@
 /**
  * Runs the clients that test a service's API for consistency. They make the calls of the plan, and the final reads once
- * the faults have ended.
+ * the faults have ended. If the faults have made all writes fail, they then make new calls.
  */
-import { callsIn, type FinalRound, type RecordedCall } from '../../../../checkers/consistency/calls.ts'
+import { callsIn, type FinalRound, isOk, type RecordedCall } from '../../../../checkers/consistency/calls.ts'
 import { whyFinalReadsFail } from '../../../../checkers/consistency/check-calls.ts'
 import { openItemReads } from '../../../../checkers/consistency/created-items.ts'
 import { waitUntil } from '../../../../workloads/clients/client-script.ts'
 import type { ClientRecorder } from '../../../../workloads/contract.ts'
 import { all, type Future, spawned, type Task } from '../../../base/task.ts'
-import { msToUs } from '../../../base/time.ts'
+import { type Micros, msToUs } from '../../../base/time.ts'
 import type { Json, Operation, OperationType } from '../../../history/operation.ts'
 import type { ApiInvocation } from '../api/definition.ts'
-import { storedCall } from '../api/draw-calls.ts'
-import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, type ServiceApi } from '../api/service-api.ts'
+import { CallGenerator, storedCall } from '../api/draw-calls.ts'
+import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, isShrunk, type ServiceApi } from '../api/service-api.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { apiRouteOf, type Listener } from '../requests/load-balancer.ts'
 import { FIRST_ID } from '../../side-effects.ts'
@@ -25,6 +25,8 @@ const DEFAULT_TIMEOUT_MS = 5_000
 /** The pause before the final reads. If they raced with the end of a fault, shrinking could swap a failure for them. */
 const SETTLE_US = msToUs(1_000)
 const ROUND_PAUSE_US = { first: msToUs(100), last: msToUs(5_000) }
+/** Enough calls to reach every instance, and for the results of some to contradict each other. */
+const LATE_ROUND = { calls: 24, withinUs: msToUs(1_000) }
 
 /** What the callers remember. It outlives their machine, which a fault may crash. */
 export class CallerMemory {
@@ -36,7 +38,8 @@ export class CallerMemory {
   readonly credentials = new IssuedCredentials()
   readonly items = new ItemAddresses()
   rounds = 0
-  finalReads = 0
+  /** How many ids the calls after the faults have used. */
+  finalIds = 0
 }
 
 type PlannedCall = Omit<RecordedCall, 'host'> & {
@@ -51,6 +54,8 @@ export class ApiCallers {
   private readonly api: ServiceApi
   private readonly caller: Caller
   private readonly state: CallerMemory
+  /** From this time on only final reads are made. Timeouts may delay a caller by more than the trial has left. */
+  private endsAt: Micros = Infinity
 
   constructor(context: HostContext, definition: ResolvedService) {
     this.context = context
@@ -61,18 +66,20 @@ export class ApiCallers {
   }
 
   *run(): Task<void> {
-    const { env, runState, isAsked, stop } = this.context
+    const { env, operations, runState, isAsked, stop } = this.context
     // The runner of real processes asks for final reads after each experiment, before the next one can repair a key.
     if (isAsked !== undefined)
       env.spawn(
         'final reads',
         runState.experiments.serveFinalReads(() => this.finalReads()),
       )
-    yield* this.plannedCalls()
+    stop.onSettled(() => (this.endsAt = env.now() + msToUs(this.api.convergesWithinMs) / 2))
+    yield* this.makeCalls(this.callsAmong(operations))
     yield* stop.wait()
     if (isAsked !== undefined) return
     yield* env.sleep(SETTLE_US).wait()
-    yield* this.finalReads()
+    // The final reads come first, because a new write could repair a key on which the instances disagree.
+    if ((yield* this.finalReads()) && (yield* this.lateCalls())) yield* this.finalReads()
   }
 
   /** @param instance overrides the instance that the plan or a sticky session has chosen */
@@ -92,14 +99,36 @@ export class ApiCallers {
     yield* this.readItems(state.items.older(api, state.shared), { round: ++state.rounds, isOverdue: false })
   }
 
-  private *plannedCalls(): Task<void> {
-    const { env, operations, isAsked, stop } = this.context
+  private callsAmong(operations: HostContext['operations']): readonly CallOperation[] {
+    return operations.filter((one): one is CallOperation => isCall(this.definition, one))
+  }
+
+  /**
+   * A history without a successful write cannot violate a model, so the callers go on until one has succeeded.
+   * @returns whether they have made calls
+   */
+  private *lateCalls(): Task<boolean> {
+    const { api, state, definition } = this
+    const { env, allOperations } = this.context
+    const planned = this.callsAmong(allOperations)
+    const goesOn = (): boolean =>
+      env.now() < this.endsAt && !callsIn(state.history).some(call => isOk(call) && !api.isRead(call.f))
+    if (planned.length === 0 || isShrunk(definition, callsIn(state.history)) || !goesOn()) return false
+    const generator = new CallGenerator({ definition }, planned[0]!.input!.seed, planned)
+    for (let pauseUs = ROUND_PAUSE_US.first; goesOn(); pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
+      const firstId = FIRST_FINAL_ID - FIRST_ID + state.finalIds
+      state.finalIds += LATE_ROUND.calls
+      yield* this.makeCalls(generator.calls(LATE_ROUND.calls, firstId, LATE_ROUND.withinUs))
+      yield* env.sleep(pauseUs).wait()
+    }
+    return true
+  }
+
+  private *makeCalls(operations: readonly CallOperation[]): Task<void> {
+    const { env, isAsked } = this.context
     const startedAt = env.now()
-    let endsAt = Infinity
-    stop.onSettled(() => (endsAt = env.now() + msToUs(this.api.convergesWithinMs) / 2))
     const lastCalls = new Map<number, Future<void>>()
     for (const operation of operations) {
-      if (operation.f !== 'request' || !isCall(this.definition, operation)) continue
       if (isAsked !== undefined && !(yield* isAsked(operation.id))) continue
       // With real processes, the times of calls count from the start of their experiment.
       const begin = isAsked === undefined ? startedAt : env.now()
@@ -108,8 +137,7 @@ export class ApiCallers {
       function* inTurn(this: ApiCallers, own: CallOperation): Task<void> {
         if (previous !== undefined) yield* previous.wait()
         yield* waitUntil(env, begin, operation.at)
-        // Timeouts may have delayed a caller by more than the trial has left.
-        if (env.now() < endsAt) yield* this.call(own)
+        if (env.now() < this.endsAt) yield* this.call(own)
       }
       lastCalls.set(caller, spawned(env, 'call', inTurn.call(this, operation)))
     }
@@ -139,7 +167,7 @@ export class ApiCallers {
           ).flat(),
         )
         yield* all(
-          reads.map(read => spawned(env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))),
+          reads.map(read => spawned(env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalIds++ }))),
         )
         if (whyFinalReadsFail(callsIn(state.history), api, final.round) === undefined) {
           items = yield* this.readItems(items, final)
@@ -168,7 +196,7 @@ export class ApiCallers {
       })),
     )
     yield* all(
-      reads.map(read => spawned(context.env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))),
+      reads.map(read => spawned(context.env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalIds++ }))),
     )
     const calls = api.checkedCalls(callsIn(state.history))
     const open = openItemReads(calls, final.round, api.consistency.includes('convergent'))

@@ -33,6 +33,7 @@ export function factsOf(
     feeding: feedingOf(definition, inputCounts.records[1]),
     input: inputFacts(service),
     hasRequests: requests.length > 0,
+    hasApi: definition.api !== undefined,
     hasCheck: definition.check !== undefined,
     switchedOff: () => switchedOff(service),
     smallInput: smallInputOf(definition),

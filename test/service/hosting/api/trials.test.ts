@@ -2,18 +2,23 @@
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { callsIn } from '../../../../checkers/consistency/calls.ts'
+import { callsIn, isOk } from '../../../../checkers/consistency/calls.ts'
 import { callEvidenceOf } from '../../../../checkers/evidence/evidence.ts'
 import { renderPage } from '../../../../reports/page/render-page.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
-import type { Experiment } from '../../../../src/plan/sweep/experiment.ts'
+import { type Experiment, experimentText } from '../../../../src/plan/sweep/experiment.ts'
+import { isClientFault } from '../../../../src/plan/sweep/fault-catalogue.ts'
+import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
+import { sweptFaults } from '../../../../src/plan/sweep/sweep-turns.ts'
+import { FIRST_FINAL_ID } from '../../../../src/service/hosting/api/service-api.ts'
+import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { traceRun } from '../../../../src/replay/failure-report.ts'
 import type { ApiDefinition, ApiOperation } from '../../../../src/service/hosting/api/definition.ts'
 import { shrinkFailure } from '../../../../src/trial/shrink-failure.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { firstBad } from '../../../../src/trial/trial-result.ts'
 import { sinkCountsOf } from '../../../../src/trial/users/sink-counts.ts'
-import { planOfSeed } from '../../../../src/trial/users/scenario-trial.ts'
+import { planOfSeed, surveyPoints } from '../../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 import { runUnder } from '../../conditions/run-under.ts'
@@ -164,6 +169,41 @@ describe('a trial proves nothing', LONG, () => {
   })
 })
 
+it('passes a correct service with new calls if faults make every planned write fail', LONG, async () => {
+  const workload = keyValue({ ...REGISTER, consistency: ['linearizable', 'convergent'], timeoutMs: 100 }, BARRIER, FEW)
+  const plan = await planOf(workload, [])
+  const durationUs = 10_000_000
+  const faults = plan.operations.filter(isInstance).map(({ client: host }, id) => {
+    return { id, when: { at: durationUs }, action: { kind: 'pause', target: { host }, durationUs } as const }
+  })
+  const operations = plan.operations.map(one => (one.f === 'request' ? { ...one, at: durationUs + 1_000 } : one))
+  const timing = { ...plan.timing, chaosUs: 2 * durationUs }
+  const { verdict, history } = await runTrial({ ...plan, faults, operations, timing }, workload)
+  const writes = callsIn(history).filter(({ f }) => f === 'write')
+  expect([verdict, writes.find(isOk)!.id >= FIRST_FINAL_ID]).toEqual(['valid', true])
+  expect(new Set(writes.map(({ value }) => value)).size).toBe(writes.length)
+})
+
+it('sweeps a service with an API with wrong clocks and isolation, and no other service', LONG, async () => {
+  const clientFaultsOf = async (workload: Workload) => {
+    const faults = sweptFaults(DEFAULT_GENERATE_OPTIONS, workload)
+    const { firstTier } = planSweep((await surveyPoints(workload)).points, { faults, seed: 'a' })
+    return firstTier.filter(([aimed]) => isClientFault(aimed!.fault)).map(experimentText)
+  }
+  expect(await clientFaultsOf(lease({}, FEW))).toEqual([
+    'isolate after Produce leases',
+    'skew-clock before Produce leases',
+    'skew-clock after Produce leases',
+  ])
+  const copier = defineService({ name: 'copier', entry: PROGRAM, feeds: [{ name: 'orders', value: id => ({ id }) }] })
+  expect(sweptFaults(DEFAULT_GENERATE_OPTIONS, copier).filter(isClientFault)).toEqual([])
+})
+
+it.each(['1', '2', '3'])('the sweep finds a lease that trusts the wall clock, with seed %s', NIGHTLY, async seed => {
+  const result = await runUnder(lease(), {}, [{ fault: 'skew-clock', point: 'before Produce leases' }], seed)
+  expect(firstBad(result)?.anomaly).toBe('nonlinearizable')
+})
+
 it('sends each operation to its own program', NIGHTLY, async () => {
   const operations = { ...REGISTER.operations, read: { ...REGISTER.operations.read, service: 'query' } }
   const services = { query: { entry: '../../programs/key-value.ts', env: { KAFKA_BROKERS: '{kafka}' } } }
@@ -176,10 +216,10 @@ it('sends each operation to its own program', NIGHTLY, async () => {
 })
 
 it.each([
-  [60, 'valid'],
-  [1, 'unknown'],
+  [60, false],
+  [1, true],
 ])(
-  'one write with an unknown outcome, where a trial has %i calls or more, is %s',
+  'after one write with an unknown outcome, where a trial has %i calls or more, the callers go on: %s',
   NIGHTLY,
   async (fewest, expected) => {
     const workload = keyValue(LINEARIZABLE, BARRIER, { records: [fewest, 120] })
@@ -187,7 +227,8 @@ it.each([
     const write = plan.operations.findLast(one => one.f === 'request' && one.route === 'write')
     const operations = plan.operations.filter(one => one.f !== 'request' || one === write)
     const { verdict, history } = await runTrial({ ...plan, operations }, workload)
-    expect([verdict, callsIn(history)[0]!.completed.type]).toEqual([expected, 'info'])
+    const [first, ...later] = callsIn(history).filter(({ f }) => f === 'write')
+    expect([verdict, first!.completed.type, later.some(isOk)]).toEqual(['valid', 'info', expected])
   },
 )
 
