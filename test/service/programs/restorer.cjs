@@ -1,8 +1,10 @@
 // Counts events. It writes the count after each to a changelog, which it reads up to the end when it gets a record and
-// has no counts: after its start, after a rebalance, and with RELOADS after every few records.
+// has no counts: after its start, after a rebalance, and with RELOADS after every few records. With BARRIER it writes a
+// record to the changelog's first partition and reads up to that, instead of asking for the end.
+const { randomUUID } = require('node:crypto')
 const { Kafka, KafkaJSNonRetriableError, logLevel } = require('kafkajs')
 
-const { KAFKA_BROKERS, MISTAKE, RELOADS, RATES, COMMITS, STOPS } = process.env
+const { KAFKA_BROKERS, MISTAKE, RELOADS, RATES, COMMITS, STOPS, BARRIER } = process.env
 const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const [admin, producer, consumer] = [kafka.admin(), kafka.producer(), kafka.consumer({ groupId: 'restorer' })]
 let counts
@@ -30,15 +32,38 @@ async function read(topic) {
   return values
 }
 
+const append = (entry, partition = 0) =>
+  producer.send({ topic: 'counts', messages: [{ partition, value: JSON.stringify(entry) }] })
+
+async function readToBarrier() {
+  const [values, barrier] = [[], randomUUID()]
+  // The other partition has more than the reader gets before it pauses there.
+  for (const filler of ['a', 'b', 'c']) await append({ filler }, 1)
+  await append({ barrier })
+  const reader = kafka.consumer({ groupId: `reader-${barrier}`, maxWaitTimeInMs: 100, maxBytesPerPartition: 1 })
+  await reader.subscribe({ topic: 'counts', fromBeginning: true })
+  const restored = await new Promise(resolve => {
+    const eachMessage = async ({ partition, message }) => {
+      const entry = JSON.parse(message.value)
+      if (partition !== 0) reader.pause([{ topic: 'counts', partitions: [partition] }])
+      else if (entry.id !== undefined) values.push(entry)
+      if (entry.barrier === barrier || (MISTAKE === 'takes-any-barrier' && entry.barrier)) resolve([...values])
+    }
+    reader.run({ autoCommit: false, eachMessage })
+  })
+  await reader.disconnect()
+  return restored
+}
+
 async function eachMessage({ message }) {
   const { id } = JSON.parse(message.value)
   if (counts === undefined) {
     const skipsLoad = MISTAKE.includes('late-follower') || (MISTAKE === 'forgets' && message.offset !== '0')
-    const entries = skipsLoad ? [] : await read('counts')
+    const entries = skipsLoad ? [] : await (BARRIER ? readToBarrier() : read('counts'))
     counts = new Map(entries.map(entry => [entry.id, entry.count]))
   }
   const count = counts.get(id) ?? counts.size + 1
-  if (!counts.has(id)) await producer.send({ topic: 'counts', messages: [{ value: JSON.stringify({ id, count }) }] })
+  if (!counts.has(id)) await append({ id, count })
   counts.set(id, count)
   if (count === 2) onSecondEntry?.()
   const rates = RATES && (await read('rates')).length
@@ -49,7 +74,7 @@ async function eachMessage({ message }) {
 /** Follows the changelog, as if to publish its entries, until it pauses or crashes. */
 async function follow() {
   if (MISTAKE.includes('late')) await new Promise(resolve => (onSecondEntry = resolve))
-  const [{ high }] = await admin.fetchTopicOffsets('counts')
+  const [{ high }] = MISTAKE.endsWith('at-once') ? [{ high: 0 }] : await admin.fetchTopicOffsets('counts')
   const follower = kafka.consumer({ groupId: 'follower', maxWaitTimeInMs: 100 })
   await follower.subscribe({ topic: 'counts', fromBeginning: !MISTAKE.endsWith('from-end') })
   await follower.run({

@@ -16,6 +16,7 @@ import { batchPositions, lastOffsetOf } from '../../../kafka/protocol/records/re
 import type { LogNames } from '../../../kafka/wire/tap/log-names.ts'
 import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
 import type { Env } from '../../../simulator/api/env.ts'
+import { Barriers } from './barriers.ts'
 import type { BrokerConnection } from './broker-connection.ts'
 import { OpenReaders } from './open-readers.ts'
 import { FETCH_WITHIN_US, type Shapes, TopicReading } from './topic-reading.ts'
@@ -37,12 +38,15 @@ interface Limits {
   readonly leftInBaseline?: readonly ReadTopic[] | undefined
   /** The run has no faults, and gets one step at a time. */
   readonly isSerial: boolean
+  /** Whether a service has got a record or a request with this id. */
+  readonly isInput: (id: number) => boolean
 }
 
 interface Reader {
   readonly program: string
   readonly topics: Map<string, TopicReading>
   readonly open: OpenReaders
+  readonly barriers: Barriers
   lastRequestAt: Micros
 }
 
@@ -62,6 +66,13 @@ const partitionOf = (log: string): string => log.replace(/@.*(?=-\d+$)/, '')
 const omitsPartition = (readings: readonly TopicReading[]): boolean =>
   readings.flatMap(({ filled }) => filled).some(partition => !readings.some(one => one.hasAskedFor(partition)))
 
+/**
+ * A consumer that reads up to a barrier needs no other partition, and no record after the barrier. If it has ended too
+ * early, its process does not finish the input, or has a wrong state.
+ */
+const isLoading = ({ isAlive, hasConsumer, reading }: ProcessReading): boolean =>
+  isAlive && !reading.isLoaded && (hasConsumer || reading.hasAskedForEnd || !reading.hasWrittenBarrier)
+
 export class LoadedTopics {
   private readonly now: () => Micros
   private readonly shapes: Shapes
@@ -80,12 +91,18 @@ export class LoadedTopics {
 
   /** @param connection must come first among the subscribers, so that it knows the offsets of each fetch */
   follow(program: string, env: Env, connection: Pick<BrokerConnection, 'offsets'>, names: LogNames): Subscriber {
-    if (!this.readers.has(env))
-      this.readers.set(env, { program, topics: new Map(), open: new OpenReaders(), lastRequestAt: 0 })
-    const reader = this.readers.get(env)!
-    const { topics, open } = reader
+    const reader = this.readers.get(env) ?? {
+      program,
+      topics: new Map<string, TopicReading>(),
+      open: new OpenReaders(),
+      barriers: new Barriers(this.limits.isInput),
+      lastRequestAt: 0,
+    }
+    this.readers.set(env, reader)
+    const { topics, open, barriers } = reader
     const readingOf = (topic: string): TopicReading => {
-      if (!topics.has(topic)) topics.set(topic, new TopicReading(this.shapes, this.filledIn(topic), this.now()))
+      if (!topics.has(topic))
+        topics.set(topic, new TopicReading(this.shapes, this.filledIn(topic), this.now(), () => barriers.in(topic)))
       return topics.get(topic)!
     }
     return {
@@ -104,6 +121,13 @@ export class LoadedTopics {
           if (log !== undefined) topics.get(topicOf(partitionOf(log)))?.commits(partitionOf(log), one.offset)
         }
       },
+      write: ({ onResponse }) =>
+        onResponse(results => {
+          for (const { written, errorCode, baseOffset: offset } of results) {
+            const { name, partition, records } = written
+            if (errorCode === 0 && records !== null) barriers.wrote(name, partition, { offset, records })
+          }
+        }),
       listOffsets: ({ request, onResponse }) =>
         onResponse(response => {
           for (const { name, partitions } of response.topics) {
@@ -178,14 +202,16 @@ export class LoadedTopics {
 
   private hasLeftAtAnyTime({ program, topic }: ReadTopic, all: readonly ProcessReading[], isFeed: boolean): boolean {
     const { leftInBaseline, isSerial } = this.limits
-    if (all.some(({ isAlive, reading }) => isAlive && !reading.isLoaded)) return false
+    if (all.some(isLoading)) return false
     if (leftInBaseline !== undefined) return leftInBaseline.some(one => one.program === program && one.topic === topic)
     // The service fills its own topic while it runs, so a consumer that dies of its first records has got all of them.
-    const loadsOnly = ({ isAlive, until, hasConsumer, reading }: ProcessReading): boolean =>
-      !reading.hasWaitedForRecords &&
-      (isFeed || reading.hasAskedForEnd) &&
+    const loadsOnly = ({ isAlive, until, hasConsumer, reading }: ProcessReading): boolean => {
+      const knowsEnd = isFeed || reading.hasAskedForEnd
+      if (reading.hasWaitedForRecords) return false
       // A process may end during a load.
-      (until - reading.lastAt > FETCH_WITHIN_US ? !hasConsumer && !reading.hasCommittedPart : !isAlive)
+      if (until - reading.lastAt <= FETCH_WITHIN_US) return knowsEnd && !isAlive
+      return (knowsEnd || reading.hasReadBarrier) && !hasConsumer && !reading.hasCommittedPart
+    }
     return isSerial && all.every(loadsOnly)
   }
 

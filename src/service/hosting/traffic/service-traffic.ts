@@ -115,13 +115,13 @@ export class ServiceTraffic {
     this.checksOnlyCalls = expected.checksOnlyCalls === true
     this.groups = deployment && new GroupOffsets(deployment, topics.nameOf, this.shapes.startOf, expected)
     const { mustFollow = [], serialInput } = runState.given
-    const limits = { ...expected, mustFollow, isSerial: serialInput !== undefined }
+    const isInput = (id: number): boolean => this.records.fetches.has(id) || runState.sentRequests.has(id)
+    const limits = { ...expected, mustFollow, isInput, isSerial: serialInput !== undefined }
     this.loadedTopics = facts.isSimulatedService ? new LoadedTopics(now, this.shapes, ends, limits) : undefined
     // Only under conditions may a worker need minutes to move its rows.
     const rows = Object.keys(facts.conditions).length > 0 ? runState.rowWrites : undefined
-    const waitsForTimers = facts.isSimulatedService === true
     this.timers = timerWaitOf({ facts, runState }, expected)
-    const options = { ...expected, rows, waitsForTimers, timers: this.timers }
+    const options = { ...expected, rows, waitsForTimers: facts.isSimulatedService === true, timers: this.timers }
     this.lateWork = deployment && new LateWork(now, options, id => this.rereads.wrote(id))
   }
 

@@ -1,7 +1,8 @@
 /**
  * Follows how one process reads one topic. A load begins when the process asks for the ends or fetches, and is complete
  * when it has got all records before the ends that it saw. Another one begins when it goes back, or reads towards a
- * later end that it has asked for. Partitions are named as `topic-partition`.
+ * later end that it has asked for. A process may instead read up to a barrier (barriers.ts).
+ * Partitions are named as `topic-partition`.
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { LogShapes } from './log-shapes.ts'
@@ -18,9 +19,15 @@ export class TopicReading {
   /** When it last fetched, or first asked for an end. A process need not fetch a topic that it finds empty. */
   lastAt: Micros
   hasAskedForEnd = false
+  /** It has begun to fetch after a write that may be a barrier, and has got that record. */
+  hasWrittenBarrier = false
+  hasReadBarrier = false
   /** It has kept fetching at the end, or has got records although it had nothing to load. */
   hasWaitedForRecords = false
   private readonly shapes: Shapes
+  private readonly barriers: () => ReadonlyMap<string, number>
+  /** The barriers that it had not got when its present series of fetches began. */
+  private readonly awaited = new Map<string, number>()
   /** The end of the latest load, and the offset that this load has reached. */
   private readonly ends = new Map<string, number>()
   private readonly reached = new Map<string, number>()
@@ -35,8 +42,9 @@ export class TopicReading {
   private atEndSince: Micros | undefined = undefined
   private respondedAt: Micros = 0
 
-  constructor(shapes: Shapes, filled: readonly string[], now: Micros) {
+  constructor(shapes: Shapes, filled: readonly string[], now: Micros, barriers: TopicReading['barriers']) {
     this.shapes = shapes
+    this.barriers = barriers
     this.filled = filled
     this.lastAt = now
   }
@@ -51,6 +59,7 @@ export class TopicReading {
   fetches(offsets: ReadonlyMap<string, number>, now: Micros): void {
     const hasPaused = now - Math.max(this.lastAt, this.respondedAt) > FETCH_WITHIN_US && this.isLoaded
     if (hasPaused) [this.hasBacklog, this.atEndSince] = [false, undefined]
+    if (hasPaused || this.firstFetchAt === undefined) this.awaitsBarriers()
     for (const [partition, offset] of offsets) {
       const end = this.nextEnds.get(partition)
       const goesBack = offset < ((hasPaused ? this.reached : this.positions).get(partition) ?? 0)
@@ -82,6 +91,10 @@ export class TopicReading {
     this.reaches(partition, next)
     this.got.set(partition, next)
     this.hasWaitedForRecords ||= !this.hasBacklog
+    const barrier = this.awaited.get(partition) ?? Infinity
+    if (barrier >= next) return
+    this.awaited.delete(partition)
+    this.hasReadBarrier ||= this.barriers().get(partition) === barrier
   }
 
   commits(partition: string, offset: number): void {
@@ -101,6 +114,13 @@ export class TopicReading {
 
   hasAskedFor(partition: string): boolean {
     return this.ends.has(partition) || this.reached.has(partition)
+  }
+
+  private awaitsBarriers(): void {
+    this.awaited.clear()
+    for (const [partition, offset] of this.barriers())
+      if (offset >= (this.reached.get(partition) ?? 0)) this.awaited.set(partition, offset)
+    if (this.awaited.size > 0) this.hasWrittenBarrier = this.hasBacklog = true
   }
 
   private hasReachedEnd(partition: string): boolean {

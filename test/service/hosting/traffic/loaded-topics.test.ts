@@ -119,6 +119,18 @@ it.each([
   expect(outcome(await runUnder(restorer(one, { RELOADS: '5' }), {}))).toBe(result)
 })
 
+it.each([
+  ['none', 'valid'],
+  ['takes-any-barrier', 'wrong-state'],
+])('a service may restore one partition up to its barrier, with the mistake %s: %s', LONG, async (one, result) => {
+  const workload = restorer(one, { BARRIER: '1' }, { writes: [{ name: 'counts', partitions: 2 }] })
+  expect(outcome(await runUnder(workload, {}, [{ fault: 'kill', point: 'after OffsetCommit' }]))).toBe(result)
+})
+
+it('fails a service that writes results to its own topic, and then dies of the first that it reads', LONG, async () => {
+  expect(outcome(await runUnder(restorer('late-follower-crashes-at-once'), {}))).toBe('no-progress')
+})
+
 it('a service with only its own check may restore it too', LONG, async () => {
   expect(outcome(await runUnder(restorer('none', {}, { defaultCheck: false, sinks: {}, check() {} }), {}))).toBe(
     'valid',
