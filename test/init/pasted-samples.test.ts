@@ -81,6 +81,17 @@ it('sends the value of an envelope with further fields, unless the ids name fiel
   expect(sentValue(JSON.stringify(envelope), { ids: ['value.value.id'] })).toEqual({ ...envelope, value: { id: ID } })
 })
 
+it('takes a key beside a JSON value for a record, unless the ids name fields of the whole', () => {
+  const record = { key: 'k1', value: { id: 1 } }
+  expect(read(JSON.stringify(record)).samples).toMatchObject([record])
+  expect(read(JSON.stringify({ key: 'k1', value: '{"id":1}' })).samples).toMatchObject([record])
+  expect(read(JSON.stringify([record, { key: 'k1', value: null }])).tombstones).toMatchObject([{ number: 2 }])
+  expect(sentValue(JSON.stringify(record))).toEqual({ id: ID })
+  expect(sentValue(JSON.stringify(record), { ids: ['value.value.id'] })).toEqual({ key: 'k1', value: { id: ID } })
+  const setting = { key: 'retries', value: 3 }
+  expect(read(JSON.stringify(setting)).samples).toMatchObject([{ value: setting }])
+})
+
 it('tells a value with the field `value: null` from a tombstone in an envelope', () => {
   const empty = { id: 1, topic: 'x', key: 'k', value: null }
   expect(read(JSON.stringify(empty)).samples).toMatchObject([{ value: empty }])

@@ -16,7 +16,7 @@ export interface Sample {
   readonly headers: Readonly<Record<string, string>>
   /** Its numbers come from `exactNumber`, so they keep their digits. */
   readonly value: unknown
-  /** The whole envelope, if it has unknown fields and so may also be meant as the value. */
+  /** The whole envelope, if its fields do not rule out that it is meant as the value. */
   readonly envelope?: Fields
 }
 
@@ -110,9 +110,19 @@ export function envelopeOf(item: unknown): Fields | undefined {
   return OF_RECORD.filter(name => name in item).length >= 2 ? item : undefined
 }
 
+/**
+ * Also takes `{ "key": "a", "value": { … } }` for a record, which is how people write one by hand. No tool prints that
+ * form, so only a file of samples has it.
+ */
+export function sampleEnvelopeOf(item: unknown): Fields | undefined {
+  const isByHand =
+    isObject(item) && 'key' in item && hasOnly(item, ENVELOPE) && typeof decoded(item['value']) === 'object'
+  return isByHand ? item : envelopeOf(item)
+}
+
 function partsOf(item: unknown): Omit<Sample, 'number'> {
   if (!isObject(item)) return { headers: {}, value: item }
-  const envelope = envelopeOf(item)
+  const envelope = sampleEnvelopeOf(item)
   if (envelope !== undefined) {
     const isCertain = hasOnly(envelope, ENVELOPE) && ('topic' in envelope || 'headers' in envelope)
     return isCertain ? recordOf(envelope) : { ...recordOf(envelope), envelope }

@@ -206,10 +206,10 @@ function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): 
   // A value may look like an envelope, as a dead letter does. The names in `ids` show which one is meant.
   const namedIn = (sample: Sample): number => [ids].flat().filter(name => fieldsOfSample(sample).has(name)).length
   const { samples, tombstones } = scanSamples(source, file, last, whole => namedIn(whole) > 0)
-  const values = samples.map(sample => {
-    const whole = sample.envelope && wholeEnvelope(sample)
-    return whole !== undefined && namedIn(whole) > namedIn(sample) ? whole : sample
-  })
+  const leadOfWhole = (one: Sample): number => (one.envelope ? namedIn(wholeEnvelope(one)) - namedIn(one) : 0)
+  // Where they do not, the sample is read like the others of its file.
+  const usualLead = samples.reduce((sum, one) => sum + leadOfWhole(one), 0)
+  const values = samples.map(one => (one.envelope && (leadOfWhole(one) || usualLead) > 0 ? wholeEnvelope(one) : one))
   const all = [...values, ...tombstones].sort((a, b) => a.number - b.number)
   if (source.isCut && all.at(-1)!.number < last) throw new LimitError('file-size', file)
   return all
