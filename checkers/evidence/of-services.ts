@@ -36,7 +36,10 @@ export type AccountEvidence = {
 
 export type Repeater = 'upstream' | 'caller' | 'operator'
 
-/** `areCopies`: the repeated records of the topic are equal, apart from times. `differsIn`: the fields that are not. */
+/**
+ * `areCopies`: the repeated records of the topic are equal, apart from times. `differsIn`: the fields that are not.
+ * `inOwnFiles`: each instance has a database file of its own, and none of these has a repeat by itself.
+ */
 type Repeated =
   | (Input & {
       place: string
@@ -44,6 +47,7 @@ type Repeated =
       repeatedBy?: Repeater
       areCopies?: boolean
       differsIn?: readonly string[]
+      inOwnFiles?: boolean
       account?: AccountEvidence
     })
   | State

@@ -27,6 +27,9 @@ const SAME_KEY =
 const COPIES =
   'A topic keeps both records, even if they have the same id. If its consumers discard copies by that id, declare ' +
   "the topic with `delivery: 'at-least-once'`. Otherwise commit the record and the offset in one Kafka transaction."
+const OWN_FILES =
+  'Each instance has its own database file, and cannot see what another has stored. Use a database that they share. ' +
+  'If only one instance ever runs, set `instances: 1`.'
 const FENCING =
   ' That transaction must fail in a process that has lost the partition: send the group metadata with the offsets, or ' +
   "start a producer with the partition's own transactional id only when the partition is assigned."
@@ -124,6 +127,7 @@ function deliveredAgain(
   const cause = causeOf('not-idempotent', text + differ + apart, evidence, second.event)
   if (serviceEvidence(context.finding).areCopies)
     return claim({ ...cause, fix: COPIES + (isOvertaken ? FENCING : '') }, ...proof)
+  if (serviceEvidence(context.finding).inOwnFiles) return claim({ ...cause, fix: OWN_FILES }, ...proof)
   if (headers.length > 0) return claim({ ...cause, fix: SAME_KEY }, ...proof)
   const { fix: _, ...withoutFix } = cause
   return claim(hasGuard(first, second, context) ? withoutFix : cause, ...proof)

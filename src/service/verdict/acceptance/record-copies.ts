@@ -5,8 +5,8 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { type Sink, isWithin } from '../../definition/sinks.ts'
 import type { RunObservation, ObservedStep } from '../observation/observation.ts'
-import { cellsWithout, contentOf, cellsOf, inputFields } from '../observation/rows.ts'
-import type { SideEffect } from '../../side-effects.ts'
+import { cellsWithout, contentOf, cellsOf, inputFields, ITEM_SEPARATOR, itemsOf } from '../observation/rows.ts'
+import { idsIn, type SideEffect } from '../../side-effects.ts'
 import { ClockTimes } from '../baseline/clock-times.ts'
 import { shortList } from '../../../base/text/short-list.ts'
 
@@ -68,6 +68,28 @@ export function fieldsOfDifferingCopies({ effects, expected }: RepeatedRecords, 
   const ignore = [...sink.ignore, ...key, ...Object.keys(generated)]
   const contents = new Set(effects.map(effect => contentOf(effect, ignore)))
   return contents.size > expected ? differingFields(effects, ignore) : []
+}
+
+/**
+ * Reduces each batch to the items of one step. A batch that is sent again may hold other steps, although the repeated
+ * item is equal. Side effects that are no batches stay whole.
+ */
+export function ownItems(repeat: RepeatedRecords, id: number): RepeatedRecords {
+  const split = repeat.effects.map(source => {
+    const items = itemsOf({ source, cells: new Map(), ids: [...idsIn(source.text)] })
+    return { source, items, own: items.filter(({ ids }) => ids.includes(id)) }
+  })
+  if (split.some(({ own }) => own.length === 0) || split.every(({ items, own }) => items.length === own.length))
+    return repeat
+  const effects = split.map(({ source, own }) => {
+    const columns = groupBy(
+      own.flatMap(({ cells }) => [...cells]),
+      ([column]) => column,
+    )
+    const row = [...columns].map(([column, cells]) => [column, cells.map(([, cell]) => cell).join(ITEM_SEPARATOR)])
+    return { ...source, row: Object.fromEntries(row) }
+  })
+  return { ...repeat, effects }
 }
 
 /** Returns the fields, apart from the ignored ones, that are not equal in all records. */

@@ -22,7 +22,14 @@ import type { ServiceComparison } from '../comparison.ts'
 import { missedWithoutFaults, repeatedWithoutFaults } from './serial-findings.ts'
 import { reusedKeyFindings } from './reused-keys.ts'
 import { asExpired } from './expired-results.ts'
-import { whyNotCopies, differingFields, differingTimes, fieldsOfDifferingCopies } from '../acceptance/record-copies.ts'
+import {
+  whyNotCopies,
+  differingFields,
+  differingTimes,
+  fieldsOfDifferingCopies,
+  ownItems,
+  type RepeatedRecords,
+} from '../acceptance/record-copies.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { SinkDefinition } from '../../definition/definition.ts'
 import { shortList } from '../../../base/text/short-list.ts'
@@ -111,7 +118,11 @@ export function repeatFindings(
   const repeats = steps.flatMap(step =>
     step.repeats
       .filter(repeat => repeat.isAllowed === isAllowed)
-      .map(repeat => ({ step, repeat, times: differingTimes(repeat.effects, step, sinks.of(repeat.sink), run) })),
+      .map(repeat => {
+        const items = ownItems(repeat, step.id)
+        const timesIn = ({ effects }: RepeatedRecords) => differingTimes(effects, step, sinks.of(repeat.sink), run)
+        return { step, repeat, items, times: [...new Set([repeat, items].flatMap(timesIn))] }
+      }),
   )
   // The suggested entry must accept all repeats of its sink, with as few ignored fields as possible.
   const entries = new Map<string, SinkDefinition>()
@@ -123,32 +134,44 @@ export function repeatFindings(
       )
     const ignore = [[], [...new Set(ofSink.flatMap(({ times }) => times))]].find(areCopiesWithout)
     // Copies with different values contradict each other, and `allowed` would hide that.
-    const differ = ofSink.some(({ repeat, times }) =>
-      fieldsOfDifferingCopies(repeat, sink).some(one => !times.includes(one)),
+    const differ = ofSink.some(({ items, times }) =>
+      fieldsOfDifferingCopies(items, sink).some(one => !times.includes(one)),
     )
     if (comparison.exceptions.uneven?.includes(name)) entries.set(name, { optional: true })
     else if (ignore !== undefined) entries.set(name, { delivery: 'at-least-once', ignore })
     else if (!differ) entries.set(name, { allowed: ['handled-twice'] })
   }
-  return repeats.map(({ step, repeat, times }) => {
+  return repeats.map(({ step, repeat, items, times }) => {
     const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
     const sink = sinks.of(repeat.sink)
     const entry = entries.get(repeat.sink)
     const difference =
       entry?.ignore?.length && times.length > 0
         ? `The records differ only in ${shortList(times)}.`
-        : describeDifference(repeat, sink, run)
+        : describeDifference(sink.kind === 'topic' ? repeat : items, sink, run)
     const because = [finding.because, difference].filter(Boolean).join(' ')
-    const differsIn = fieldsOfDifferingCopies(repeat, sink)
+    const differsIn = fieldsOfDifferingCopies(items, sink)
     const evidence: Mutable<ReturnType<typeof serviceEvidence>> = { ...serviceEvidence(finding) }
     if (entry?.delivery !== undefined) evidence.areCopies = true
     if (differsIn.length > 0) evidence.differsIn = differsIn
+    const files = ownFilesWith(repeat)
+    if (files > 0) evidence.inOwnFiles = true
+    const title = files > 0 ? `${finding.title.slice(0, -1)}, in the files of ${files} instances.` : finding.title
     const endpoint = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
-    return withSuggestion({ ...finding, because, evidence }, entry === undefined ? '' : sinks.line(endpoint, entry))
+    return withSuggestion(
+      { ...finding, title, because, evidence },
+      entry === undefined ? '' : sinks.line(endpoint, entry),
+    )
   })
 }
 
-function describeDifference(repeat: RepeatedEffect, sink: Sink, run: RunObservation): string | undefined {
+/** Counts the instances whose own database files hold the rows, or returns 0 if one place has too many by itself. */
+function ownFilesWith({ effects, expected }: RepeatedRecords): number {
+  const files = [...groupBy(effects, ({ host }) => host).values()]
+  return files.every(rows => rows.length <= expected) ? files.length : 0
+}
+
+function describeDifference(repeat: RepeatedRecords, sink: Sink, run: RunObservation): string | undefined {
   if (sink.kind === 'topic') return whyNotCopies(repeat, sink, run)
   const fields =
     repeat.expected === 1 ? differingFields(repeat.effects, sink.ignore) : fieldsOfDifferingCopies(repeat, sink)

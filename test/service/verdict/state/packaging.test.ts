@@ -1,7 +1,7 @@
 /** Tests a service that stores each batch as a file, which is named after its first offset. */
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { type Delivery, idOf, type Model, outcomeOf, upTo } from '../model-service.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'
 
 type Lines = readonly string[]
 /** Returns the body and the headers of a file. */
@@ -44,6 +44,29 @@ describe.each([
     ['have a wrong value', [[0, 'batch'], [2, 'garble'], 4], 'wrong-state'],
   ])('that %s', async (_name, deliveries, expected) => {
     expect(await outcomeOf(model, [...deliveries, ...odd])).toBe(expected)
+  })
+})
+
+describe('a record that is sent again in another batch', () => {
+  const evidenceOf = async (again: string) => {
+    const model: Model = {
+      handle({ n, fault }, world) {
+        const rows = [{ id: idOf(n), path: fault ?? '/docs' }, ...(fault ? [{ id: idOf(n + 2), path: '/docs' }] : [])]
+        world.call('http://store.test/rows', { count: rows.length, rows })
+      },
+      sinks: { 'host store.test': {} },
+    }
+    return (await verdictOf(model, [0, [0, again], [2, 'drop'], 4, ...odd])).evidence
+  }
+
+  it('gets the line that accepts it if its own item is equal', async () => {
+    const evidence = await evidenceOf('/docs')
+    expect(evidence).toMatchObject({ accept: expect.stringContaining("allowed: ['handled-twice']") })
+    expect(evidence).not.toHaveProperty('differsIn')
+  })
+
+  it('gets none if its own item differs', async () => {
+    expect(await evidenceOf('/other')).toMatchObject({ accept: '', differsIn: ['body.rows[].path'] })
   })
 })
 
