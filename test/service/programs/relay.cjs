@@ -6,6 +6,7 @@ const producer = kafka.producer()
 const consumer = kafka.consumer({ groupId: 'relay' })
 
 async function main() {
+  consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
   await producer.connect()
   await consumer.connect()
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
