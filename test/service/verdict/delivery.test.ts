@@ -4,7 +4,8 @@ import { expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
 import { LONG } from '../../long.ts'
 import { keyValue, REGISTER } from '../hosting/api/services.ts'
-import { type Handler, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+import { type Handler, outcomeOf, upTo, verdictOf } from './model-service.ts'
+import type { World } from './model-world.ts'
 import { EPOCH_MS } from '../../../src/base/time.ts'
 
 const SIX = upTo(6)

@@ -1,6 +1,7 @@
 /** Generates small model services from parts, and runs of them with or without one loss, repeat or stale write. */
 import fc from 'fast-check'
-import { type Delivery, type Handler, idOf, type Model, upTo, World } from './model-service.ts'
+import { type Delivery, type Handler, idOf, type Model, upTo } from './model-service.ts'
+import { World } from './model-world.ts'
 import type { ModelTrial } from './whole-verdict.ts'
 
 const PARTS = ['insert', 'upsert', 'sum', 'call', 'batch', 'outbox'] as const

@@ -1,6 +1,7 @@
 /** A record that has not written a table is not always lost, even if a dead letter has written that table. */
 import { expect, it } from 'vitest'
-import { type Delivery, type Handler, idOf, type Model, outcomeOf, upTo, type World } from './model-service.ts'
+import { type Delivery, type Handler, idOf, type Model, outcomeOf, upTo } from './model-service.ts'
+import type { World } from './model-world.ts'
 
 const DEAD_LETTERS = { 'topic failed': { role: 'dead-letter' } } as const
 

@@ -1,6 +1,7 @@
 /** A dead-lettered record may have changed some sinks and not others, and the writes do not always show which. */
 import { expect, it } from 'vitest'
-import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
+import type { World } from './model-world.ts'
 
 /** Charges each record, and then enters its amount in a ledger, where no id shows which record has written the row. */
 const LEDGER: Model = {

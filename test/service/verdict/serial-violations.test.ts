@@ -1,7 +1,8 @@
 /** Tests that, without faults, each step must change each of its results once, and the lines that declare otherwise. */
 import { describe, expect, it } from 'vitest'
 import { bills, DOWN, DROP, SIX } from './billing-services.ts'
-import { type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+import { type Handler, idOf, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
+import type { World } from './model-world.ts'
 
 const TWELVE = upTo(12)
 const isLarge = (n: number): boolean => n % 3 === 2

@@ -3,7 +3,8 @@
  * in which one fault hits one of its steps. A plan here is such a subscription, not the plan of a trial.
  */
 import fc from 'fast-check'
-import { type Delivery, idOf, type Model, requestOf, runModel, upTo, type World } from './model-service.ts'
+import { type Delivery, idOf, type Model, requestOf, runModel, upTo } from './model-service.ts'
+import type { World } from './model-world.ts'
 import { hasOutbox, mayRepeatOutput, type Mistake, type Service } from './traits.ts'
 
 const FAULTS = ['kill before COMMIT', 'kill after send', 'database error', 'call error', 'send error', 'race'] as const

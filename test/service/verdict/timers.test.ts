@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/verdict/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'
-import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
+import type { World } from './model-world.ts'
 
 const TWELVE = upTo(12)
 const isView = (n: number): boolean => n % 3 === 2

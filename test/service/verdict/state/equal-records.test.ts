@@ -5,7 +5,8 @@
 import { expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../../src/service/definition/definition.ts'
 import { checkedParts } from '../../../../src/trial/users/sink-counts.ts'
-import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from '../model-service.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'
+import type { World } from '../model-world.ts'
 
 const REPEAT_THEN_LOSS: readonly Delivery[] = [...upTo(6), 2, [6, 'loss']]
 

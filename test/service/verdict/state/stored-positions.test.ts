@@ -5,7 +5,8 @@
 // @module-tag long
 import { hash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from '../model-service.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'
+import type { World } from '../model-world.ts'
 
 type Store = (world: World, record: { readonly n: number; readonly offset: number }) => void
 

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { classifyStatement } from '../../../../src/base/sql/classify.ts'
 import { EPOCH_MS } from '../../../../src/base/time.ts'
-import { type Delivery, idOf, type Model, upTo, verdictOf, type World, worstReportOf } from '../model-service.ts'
+import { type Delivery, idOf, type Model, upTo, verdictOf, worstReportOf } from '../model-service.ts'
+import type { World } from '../model-world.ts'
 
 const HOUR = 3_600_000
 const UPSERT = 'INSERT INTO bills (key) VALUES ($1) ON CONFLICT (key) DO UPDATE SET updated_at = now()'
