@@ -180,7 +180,7 @@ async function compareWith(
   const findings = idFindings(checkedRun)
   // The state of an unfinished run proves nothing. If a known bug explains a stall, the control run that shows this
   // makes the remaining checks.
-  if ((trial.isStuck && !mayPassWith('no-progress', definition)) || trial.realTime?.unknownReason !== undefined)
+  if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined)
     return idComparison
   // A timer that is too long to wait for may still bring these results.
   if (trial.realTime === undefined && checkedSteps.some(({ outcome }) => outcome === 'pending')) return idComparison
