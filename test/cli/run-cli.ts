@@ -20,8 +20,13 @@ export function removeFolders(): void {
 }
 
 /** Creates an empty folder, which exists until `removeFolders`. */
-export function emptyFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'trial-cli-'))
+export const emptyFolder = (): string => folderIn(tmpdir())
+
+/** An empty folder in which the test sees what a `command` writes. A temporary folder would be below its layer. */
+export const realFolder = (): string => folderIn(process.platform === 'linux' ? '/dev/shm' : tmpdir())
+
+function folderIn(parent: string): string {
+  const folder = mkdtempSync(join(parent, 'trial-cli-'))
   folders.push(folder)
   return folder
 }

@@ -14,7 +14,7 @@ import type { NetworkChoice } from '../../service/hosting/process/network/choose
 import { realProcesses } from '../../service/hosting/process/real-processes.ts'
 import { projectSecrets } from '../../service/hosting/secrets/project-secrets.ts'
 import { credentialsOfSession } from '../../service/hosting/secrets/run-credentials.ts'
-import type { FileReading, LeftFiles } from '../../service/hosting/process/left-files.ts'
+import type { FileStamps, LeftFiles } from '../../service/hosting/process/left-files.ts'
 import type { CommandService } from '../../service/hosting/workload/command-workload.ts'
 import type { InputBatch } from '../../plan/sweep/candidate.ts'
 import { hasLateFeeds } from './experiments/applied-conditions.ts'
@@ -130,8 +130,7 @@ export class LiveRun {
       const beforeInput = this.backlog.length > 0 ? new Map() : processes.fileStamps()
       if ((feeds.length > 0 || cluster.takesRequests) && runner.canContinue) await work()
       await runner.finishWork()
-      const beforeStop = processes.fileStamps()
-      await runner.stop(() => this.leftFiles({ beforeInput, beforeStop }))
+      await runner.stop(() => this.leftFiles(beforeInput))
     } finally {
       signal?.removeEventListener('abort', interrupt)
       cluster.end()
@@ -152,11 +151,11 @@ export class LiveRun {
     if (cluster.hasSeveralPrograms) await runner.startPrograms(baseline)
   }
 
-  private leftFiles(stamps: Pick<FileReading, 'beforeInput' | 'beforeStop'>): LeftFiles {
+  private leftFiles(beforeInput: FileStamps): LeftFiles {
     const { cluster, sinks } = this
     const credentials = credentialsOfSession(cluster).masksOfAll()
     const hide = (text: string): string => credentials.hideAlike(cluster.masks.hide(text))
-    return this.processes.leftFiles({ ...stamps, sinks, isInput: cluster.tracker.has, hide })
+    return this.processes.leftFiles({ beforeInput, sinks, isInput: cluster.tracker.has, hide })
   }
 
   private lastOutput(): readonly string[] {

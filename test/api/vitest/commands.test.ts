@@ -10,7 +10,7 @@ import { PinnedExperiments } from '../../../src/campaign/subjects/process/pinned
 import { type Experiment, experimentText } from '../../../src/plan/sweep/experiment.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { TestOutput } from '../../../src/api/vitest/test-output.ts'
-import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { emptyFolder, realFolder, removeFolders } from '../../cli/run-cli.ts'
 import { LONG, variants } from '../../long.ts'
 
 const COPIER = fileURLToPath(new URL('../../service/programs/real-copier.cjs', import.meta.url))
@@ -60,7 +60,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   const common = { name: 'copier', instances: 1, feeds: [{ name: 'orders' }], allowed: ['handled-twice'] }
 
   it('have ended when an aborted campaign throws', async () => {
-    const file = join(emptyFolder(), 'pid')
+    const file = join(realFolder(), 'pid')
     const program = `fs.writeFileSync(process.argv[1], String(process.pid)); require(process.argv[2])`
     const workload = defineService({ ...common, command: [process.execPath, '-e', program, file, COPIER] })
     const controller = new AbortController()

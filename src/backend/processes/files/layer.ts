@@ -42,8 +42,8 @@ export class Layer {
   readonly readOnly: readonly string[]
   /** Why the first overlay could not be mounted. */
   readonly problem: string | undefined
+  readonly roots: readonly string[]
   private readonly namespace: MountNamespace
-  private readonly roots: readonly string[]
   private readonly overlaid: readonly string[]
 
   /**
@@ -51,14 +51,17 @@ export class Layer {
    * @param roots none lies within another
    */
   static prepare(namespace: MountNamespace, roots: readonly string[], below: Below): Layer {
-    const memory = realPathOf(namespace.parent.memory)
     const store = storeFor(namespace.parent, roots)
-    if (store === memory) return new Layer(namespace, roots, memory, below, true)
+    if (store === realPathOf(namespace.parent.memory)) return Layer.inMemory(namespace, roots, below)
     // Not every file system can hold a layer, such as that of a container, which is an overlay itself.
     const onDisk = new Layer(namespace, roots, store, below, false)
     if (onDisk.problem === undefined || onDisk.readOnly.length > 0) return onDisk
     removeLayer(namespace.parent, onDisk.folder)
-    return new Layer(namespace, roots, memory, below, true)
+    return Layer.inMemory(namespace, roots, below)
+  }
+
+  static inMemory(namespace: MountNamespace, roots: readonly string[], below: Below): Layer {
+    return new Layer(namespace, roots, realPathOf(namespace.parent.memory), below, true)
   }
 
   private constructor(
@@ -92,9 +95,11 @@ export class Layer {
     const { roots, folder } = this
     const binds = replaced.filter(([path]) => roots.some(root => isWithin(path, root)))
     const hidesLayer = (root: string): number => Number(isWithin(folder, root))
-    this.namespace.mount(binds.map(([path, source]) => [source, this.staged(path), 'none', 'bind,X-mount.mkdir']))
-    for (const root of roots.toSorted((a, b) => hidesLayer(a) - hidesLayer(b)))
-      runInside(this.namespace.held, [tool('mount'), '--no-mtab', '--move', this.staged(root), root])
+    const mount = (...words: readonly string[]) =>
+      runInside(this.namespace.held, [tool('mount'), '--no-mtab', ...words])
+    // `mount --all` would skip an overlay whose target has one already.
+    for (const [path, source] of binds) mount('--options', 'rbind,X-mount.mkdir', source, this.staged(path))
+    for (const root of roots.toSorted((a, b) => hidesLayer(a) - hidesLayer(b))) mount('--move', this.staged(root), root)
   }
 
   /** An overlay keeps each file that was opened for writing in its upper folder. */

@@ -14,12 +14,15 @@ import { copyForeignFiles, currentCopies, findForeignFiles } from './foreign-fil
 import { Layer, removeLayer, storeFor } from './layer.ts'
 import { isWithin, realPathOf, statOf } from './paths.ts'
 import { ProjectCopy, rootsText } from './project-copy.ts'
+import { coverTemporaryFolders, prepareTemporaryLayers } from './temporary-layers.ts'
 import { UserFiles } from './user-files.ts'
 
 /** What the processes of a run have written. It is plain data, so that runs in other threads can start from it. */
 export interface WrittenFiles {
   readonly project: Project
   readonly layer: string | undefined
+  /** By temporary folder. */
+  readonly temporaryLayers: Readonly<Record<string, string>>
   readonly copy: string | undefined
 }
 
@@ -56,6 +59,7 @@ export class RunFiles {
   note: string | undefined = undefined
   private project: Project | undefined = undefined
   private layer: Layer | undefined = undefined
+  private temporaryLayers: readonly Layer[] = []
   private copy: ProjectCopy | undefined = undefined
   private readonly options: RunFilesOptions
   private readonly key: string
@@ -103,27 +107,34 @@ export class RunFiles {
 
   /** The folders in which `changed` finds every change. */
   get covered(): readonly string[] {
-    return [...this.projectRoots, ...(this.project?.layered ?? [])]
+    return [
+      ...this.projectRoots,
+      ...(this.project?.layered ?? []),
+      ...this.temporaryLayers.flatMap(({ roots }) => roots),
+    ]
   }
 
   /** Lists what the processes have written to the layer or the copy so far. */
   changed(): readonly ChangedFile[] {
-    return [...(this.layer?.changed() ?? []), ...(this.copy?.changed() ?? [])]
+    return [this.layer, ...this.temporaryLayers, this.copy].flatMap(one => one?.changed() ?? [])
   }
 
   /** Keeps what the processes have written, until the harness ends. They must have exited. */
   keep(): WrittenFiles | undefined {
-    const written = this.project && { project: this.project, layer: this.layer?.folder, copy: this.copy?.folder }
+    const { project, layer, copy } = this
+    const temporaryLayers = Object.fromEntries(this.temporaryLayers.map(({ roots, folder }) => [roots[0]!, folder]))
     this.layer = this.copy = undefined
-    return written
+    this.temporaryLayers = []
+    return project && { project, layer: layer?.folder, temporaryLayers, copy: copy?.folder }
   }
 
   /** Throws away what the processes have written. They must have exited. */
   close(): void {
-    const { namespace, layer, copy, key } = this
+    const { namespace, layer, temporaryLayers, copy, key } = this
     this.layer = this.copy = undefined
+    this.temporaryLayers = []
     namespace?.release()
-    if (layer !== undefined) removeLayer(namespace!.parent, layer.folder)
+    for (const one of [layer, ...temporaryLayers]) if (one !== undefined) removeLayer(namespace!.parent, one.folder)
     if (copy !== undefined) idleCopies.set(key, [...(idleCopies.get(key) ?? []), copy])
   }
 
@@ -148,8 +159,11 @@ export class RunFiles {
           : undefined
     const copy = whyCopied === undefined ? undefined : await this.takeCopy(project, whyCopied)
     const copied = project.roots.flatMap(root => (copy === undefined ? [] : [[root, copy.folder + root] as const]))
-    const own = ownFolders.map(folder => [realPathOf(folder), folder] as const)
-    this.layer.cover([...copied.filter(([, source]) => existsSync(source)), ...own])
+    // The temporary layers wait in the folder `memory` until they are put in place.
+    const own = [...ownFolders, this.namespace.parent.memory].map(folder => realPathOf(folder))
+    this.temporaryLayers = prepareTemporaryLayers(this.namespace, project.layered, written?.temporaryLayers)
+    this.layer.cover([...copied.filter(([, source]) => existsSync(source)), ...own.map(one => [one, one] as const)])
+    coverTemporaryFolders(this.temporaryLayers, [...project.layered, ...own])
     const others = failed.filter(path => !isOfProject(path))
     if (others.length > 0)
       this.note = `outside the project, ${others.slice(0, 3).join(', ')} can only be read, for want of an overlay`

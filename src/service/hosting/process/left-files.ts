@@ -3,7 +3,7 @@
  * lists as a result, or that shows the id of an input, is read whole. Of any other that input may have changed, such as
  * a counter or an embedded database, only a digest is kept.
  */
-import { dirname, relative, resolve } from 'node:path'
+import { relative, resolve } from 'node:path'
 import {
   type ChangedFile,
   filesBelow,
@@ -13,6 +13,7 @@ import {
 import { bytesText } from '../../../backend/processes/files/copy-size.ts'
 import { isWithin, realPathOf, stampOf } from '../../../backend/processes/files/paths.ts'
 import type { RunFiles } from '../../../backend/processes/files/run-files.ts'
+import { temporaryFolders } from '../../../backend/processes/files/temporary-layers.ts'
 import { parseSink } from '../../../base/names/sink-name.ts'
 import { isText } from '../../definition/feeds/encoded-ids.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
@@ -31,8 +32,6 @@ export type FileStamps = ReadonlyMap<string, string>
 export interface FileReading {
   readonly sinks: ResolvedService['sinks']
   readonly beforeInput: FileStamps
-  /** Before the processes got SIGTERM. */
-  readonly beforeStop: FileStamps
   isInput(id: number): boolean
   /** Masks the secrets in a text that has one character for each byte. */
   hide(text: string): string
@@ -73,18 +72,18 @@ export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFil
   const results: LeftFile[] = []
   const others: LeftFile[] = []
   const digests: FileDigest[] = []
-  const unread = places.files.covered.length > 0 ? [] : [`files outside ${DISK} (not compared without isolation)`]
+  const unread = uncoveredIn(places)
   let problem: string | undefined
   let room = MAX_RUN_BYTES
   for (const file of namedFiles(places, reading)) {
-    const { name, sink, isListed, isResult, isChanged, mayHoldState, stats } = file
+    const { name, sink, isListed, isResult, isChanged, stats } = file
     if (!isResult && (isListed || !isChanged)) continue
     const fits = stats.size <= Math.min(room, MAX_FILE_BYTES)
     const bytes = fits ? readChanged(file, stats.size) : undefined
     room -= bytes?.length ?? 0
     const hasIds = bytes !== undefined && (hasInput(name) || (isText(bytes) && hasInput(bytes.toString('latin1'))))
     if (!isResult && !hasIds) {
-      if (mayHoldState) digests.push(digestOf(name, sink, bytes))
+      digests.push(digestOf(name, sink, bytes))
     } else if (bytes === undefined) {
       problem ??= `${sink} is a result, but was not compared: ${fits ? 'it cannot be read' : LIMITS}`
     } else if (!hasIds && isBinary(bytes)) {
@@ -118,11 +117,15 @@ export function readLeftFiles(places: FilePlaces, reading: FileReading): LeftFil
   return { results, others, digests, unread, problem }
 }
 
+function uncoveredIn({ files: { covered } }: FilePlaces): readonly string[] {
+  if (covered.length === 0) return [`files outside ${DISK} (not compared without isolation)`]
+  const real = temporaryFolders().filter(folder => !covered.some(one => isWithin(folder, one)))
+  return real.length === 0 ? [] : [`files in ${real.join(' and ')} (not compared without an overlay)`]
+}
+
 /** The results come first, and then the service's own folders, so that a cache in the home cannot use up the limit. */
-function namedFiles(places: FilePlaces, { sinks, hide, beforeInput, beforeStop }: FileReading) {
+function namedFiles(places: FilePlaces, { sinks, hide, beforeInput }: FileReading) {
   const root = realPathOf(places.folder)
-  const changedAtWork = [...beforeStop].filter(([stored, stamp]) => beforeInput.get(stored) !== stamp)
-  const busyFolders = new Set(changedAtWork.map(([stored]) => dirname(stored)))
   const entries = Object.keys(sinks)
   const named = (file: ChangedFile) => {
     const plain = isWithin(file.path, root) ? relative(root, file.path) : file.path
@@ -133,9 +136,7 @@ function namedFiles(places: FilePlaces, { sinks, hide, beforeInput, beforeStop }
     const isResult = isListed && isResultFile(sink, sinks)
     const isOwn = !plain.startsWith('/') || places.files.projectRoots.some(one => isWithin(file.path, one))
     const isChanged = beforeInput.get(file.stored) !== stampOf(file.stats)
-    // A service may save its state only when it stops. Launchers such as npm then write their logs, but in the home.
-    const mayHoldState = isOwn || busyFolders.has(dirname(file.stored))
-    return { ...file, name, sink, isListed, isResult, isChanged, mayHoldState, rank: isResult ? 0 : isOwn ? 1 : 2 }
+    return { ...file, name, sink, isListed, isResult, isChanged, rank: isResult ? 0 : isOwn ? 1 : 2 }
   }
   return changedFiles(places)
     .map(named)

@@ -48,6 +48,9 @@ const OWN = {
   // These framework features would start containers, and connect to those instead of the trial.
   ...all('SPRING_DOCKER_COMPOSE_ENABLED QUARKUS_DEVSERVICES_ENABLED', 'false'),
   PYTHONUNBUFFERED: '1',
+  // `npm start` would write these when the service stops, which looks like a state that the service has saved.
+  npm_config_logs_dir: '/dev/null',
+  NODE_DISABLE_COMPILE_CACHE: '1',
 }
 
 /** As in a container, so that a verdict does not depend on the machine. */

@@ -17,7 +17,7 @@ import { startOptions } from '../../../../src/service/definition/programs.ts'
 import { experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { inProcessNode } from '../../../../src/service/hosting/node/in-process-node.ts'
 import { serviceIn } from '../../../../src/service/hosting/workload/define-service.ts'
-import { emptyFolder, ENTRY, MAIN, removeFolders, trial } from '../../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, MAIN, realFolder, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 
 const PROGRAMS = fileURLToPath(new URL('../../programs', import.meta.url))
@@ -182,7 +182,7 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
       db.connect().then(() => db.query("SELECT pg_backend_pid() AS pid, current_setting('data_directory') AS path"))
         .then(({ rows }) => require('fs').writeFileSync(process.env.SEEN, JSON.stringify(rows[0])))
         .then(() => db.query('DO $$ BEGIN LOOP END LOOP; END $$'))`
-    const seen = join(emptyFolder(), 'seen')
+    const seen = join(realFolder(), 'seen')
     const cwd = project({ command: [process.execPath, '-e', asks], cwd: PROGRAMS, env: { SEEN: seen } })
     const harness = spawn(process.execPath, [MAIN, 'run', '--seed', 'a', ...CONFIG], { cwd, stdio: 'ignore' })
     const read = (): { pid: number; path: string } => JSON.parse(readFileSync(seen, 'utf8'))

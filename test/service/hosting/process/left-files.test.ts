@@ -1,5 +1,5 @@
 /** Tests which of the files that real processes leave are read, and which are not. */
-import { appendFileSync, mkdirSync, realpathSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, realpathSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { filesBelow } from '../../../../src/backend/processes/files/changed-files.ts'
@@ -11,7 +11,7 @@ import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 afterAll(removeFolders)
 
 const RESULT = { role: 'result' } as const
-const UNSTAMPED = { beforeInput: new Map(), beforeStop: new Map() }
+const UNSTAMPED = { beforeInput: new Map() }
 const LINE = '1000001,10\n'
 
 function diskWith(files: Readonly<Record<string, string>>): string {
@@ -43,21 +43,18 @@ it('a binary file without an id in its path cannot be a result', () => {
   expect(problem).toContain('is a result, but is binary')
 })
 
-it('a file of the start has no digest, nor has one that a launcher writes to the home at the end', () => {
+it('a file of the start has no digest, and a later one has, also outside the project', () => {
   const disk = diskWith({ pid: '7' })
   const home = emptyFolder()
-  for (const folder of [`${home}/.npm`, `${home}/.shop`, `${home}/billing`]) mkdirSync(folder)
+  for (const folder of [`${home}/.shop`, `${home}/billing`]) mkdirSync(folder)
   const places = {
     folder: '/shop',
     files: { changed: () => filesBelow(home, '/home'), covered: [], projectRoots: ['/home/billing'] },
     disks: [disk],
   }
   const beforeInput = stampFiles(places)
-  writeFileSync(`${home}/.shop/db-wal`, '\0')
-  const beforeStop = stampFiles(places)
-  rmSync(`${home}/.shop/db-wal`)
-  for (const path of [`${home}/.npm/debug.log`, `${home}/.shop/db`, `${home}/billing/saved`]) writeFileSync(path, '\0')
-  const { digests } = readLeftFiles(places, { beforeInput, beforeStop, sinks: {}, isInput: () => false, hide: String })
+  for (const path of [`${home}/.shop/db`, `${home}/billing/saved`]) writeFileSync(path, '\0')
+  const { digests } = readLeftFiles(places, { beforeInput, sinks: {}, isInput: () => false, hide: String })
   expect(digests.map(({ sink }) => sink)).toEqual(['file /home/billing/saved', 'file /home/.shop/db'])
 })
 

@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
-import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, realFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG } from '../../../long.ts'
 import { type Machine, requireNamespaces, trialOn } from './decoys.ts'
 import { withSession } from './session.ts'
@@ -59,7 +59,7 @@ interface Layout {
 function user({ home = 'home', tmp, isolate, hasSetup = true }: Layout = {}) {
   const all = emptyFolder()
   const elsewhere = emptyFolder()
-  const notes = join(emptyFolder(), 'seen')
+  const notes = join(realFolder(), 'seen')
   const temporary = emptyFolder()
   const cwd = join(all, 'shop/billing')
   const service = {
@@ -247,6 +247,16 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
       './start',
     )
     expect([contents(), starts().length > ofClient]).toEqual([before, true])
+  })
+
+  it('in the temporary folder stay as they are, and what input changes there is compared', async () => {
+    const { cwd, tmpdir: folder, trial } = user()
+    const main = readFileSync(join(cwd, 'main.cjs'), 'utf8')
+    const counting = `require('fs').appendFileSync('${folder}/total', String(Math.random()).slice(-3) + ' ') ?? fetch(`
+    write(cwd, { 'main.cjs': main.replace('fetch(', counting) })
+    const { code, output } = await trial({ prefix: AS_USER }, ...RUN)
+    expect([code, existsSync(join(folder, 'total'))], output).toEqual([2, false])
+    expect(output).toContain("/total': { role: 'bookkeeping' }")
   })
 
   it('have one layer for all instances, and {disk} lies outside it', async () => {

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import type { Sweep } from '../../../../src/plan/sweep/sweep.ts'
-import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, realFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG, variants } from '../../../long.ts'
 import { requireNamespaces, type Machine, trialOn } from './decoys.ts'
 
@@ -14,7 +14,7 @@ const LAPTOP = [5432, 6379, 8080]
 /** Without the trial's preload, Node connects as a program in any other language does. */
 const COMMAND = ['env', '-u', 'NODE_OPTIONS', process.execPath, 'main.cjs']
 
-const marks = emptyFolder()
+const marks = realFolder()
 /** This file lies outside the project, where a process can still write. */
 const started = (project: string): string => join(marks, basename(project))
 

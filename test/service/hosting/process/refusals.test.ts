@@ -2,14 +2,14 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, realFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG } from '../../../long.ts'
 import { requireNamespaces, trialOn } from './decoys.ts'
 
 afterAll(removeFolders)
 
 /** This file lies outside the project, where a process can still write. */
-const WAITED = join(emptyFolder(), 'waited')
+const WAITED = join(realFolder(), 'waited')
 const DUMPS = String.raw`net.connect(6379).write('*2\r\n$4\r\nDUMP\r\n$1\r\na\r\n')
   setTimeout(() => fs.writeFileSync(${JSON.stringify(WAITED)}, ''), 30_000)`
 

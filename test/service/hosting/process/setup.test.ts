@@ -9,7 +9,7 @@ import { forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
 import type { ServiceDefinition, ServiceOptions } from '../../../../src/service/definition/definition.ts'
 import { Launch, withEnvFiles } from '../../../../src/service/hosting/process/launch.ts'
 import { serviceIn } from '../../../../src/service/hosting/workload/define-service.ts'
-import { emptyFolder, ENTRY, filesIn, removeFolders } from '../../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, filesIn, realFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 import { requireNamespaces, trialOn } from './decoys.ts'
 
@@ -32,7 +32,7 @@ async function eachMessage({ message }) {
 }
 consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage }))`
 /** The runs of `setup` are counted outside the project, where a process can still write. */
-const COUNTS = emptyFolder()
+const COUNTS = realFolder()
 /** It sends back a key that the server has generated. */
 const SEED = `require('fs').appendFileSync('${COUNTS}/' + require('path').basename(process.cwd()), 'x')
 const db = new (require('pg').Pool)({ connectionString: process.argv[2] })
