@@ -166,7 +166,7 @@ const WITHOUT_POSTGRES: readonly Described[] = [
       entities: [{ name: 'readings', steps: [1, 2].map(sample => ({ topic: 'readings', sample })) }],
       writes: [{ name: 'usage-changelog' }],
     },
-    printed: { sinks: { 'topic usage-changelog': {} } },
+    printed: { sinks: { 'topic usage-changelog': { delivery: 'at-least-once' } } },
   },
   {
     name: 'offset-in-id',

@@ -35,6 +35,7 @@ export const ticketJoin = (MISTAKE: string, more: Partial<ServiceOptions> = {}) 
         CREATE TABLE lines (line_id text PRIMARY KEY, ticket_id text);
         CREATE TABLE sales (line_id text PRIMARY KEY, shop text)`,
     },
+    sinks: { 'table tickets': {}, 'table sales': {}, ...(MISTAKE !== 'drops-early' && { 'table lines': {} }) },
     records: [12, 12],
     outageMs: 2_000,
     ...more,

@@ -2,6 +2,7 @@
  * Reads the rows of all databases of a run, so that the state comparison can match them with those of a run without
  * faults. Nothing here waits for a lock.
  */
+import { sinkName } from '../../base/names/sink-name.ts'
 import type { SideEffect } from '../side-effects.ts'
 import { rowsIn } from './postgres-seeds.ts'
 import type { StoreServer } from './stores/engine.ts'
@@ -29,6 +30,13 @@ export function databaseRows(runState: ServiceState): readonly SideEffect[] {
     ...fromStores(runState, server => server.rows()),
     ...runState.sqliteDatabases.rows(),
   ]
+}
+
+/** Returns all tables of PostgreSQL and MySQL as sinks, also the empty ones. */
+export function tableSinks({ postgresDatabase, stores }: ServiceState): readonly string[] {
+  const ofPostgres = postgresDatabase?.tables(true).map(({ name }) => name) ?? []
+  const ofMysql = (stores.get('mysql')?.query(['show tables']) ?? []) as readonly Readonly<Record<string, string>>[]
+  return [...ofPostgres, ...ofMysql.flatMap(Object.values)].map(name => sinkName('table', name.replaceAll('"', '')))
 }
 
 /** Returns the rows of the Redis keys that the definition does not list, in sinks such as `key lock:*`. */

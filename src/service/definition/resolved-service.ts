@@ -14,6 +14,8 @@ export interface ResolvedService extends ServiceDefinition {
   readonly statedResults?: readonly string[]
   /** Flags of the command line have defined the service, so its sinks can have no roles. */
   readonly isWithoutConfig?: true
+  /** `trial init` tries the definition, and has yet to list its results. */
+  readonly isDraft?: true
   /** This includes the topics that `sinks` names. */
   readonly writes: readonly WrittenTopicDefinition[]
   /** The smallest and largest number of each kind of input in a trial. The steps of entities count as records. */

@@ -121,6 +121,8 @@ export interface FinalState {
   readonly unlisted?: { readonly state: readonly SideEffect[]; readonly writes: readonly SinkWrite[] }
   /** The files in which no side effect of an input can be told apart. */
   readonly fileDigests?: readonly FileDigest[]
+  /** Only of real processes: all tables, also the empty ones. */
+  readonly tables?: readonly string[]
 }
 
 /** What the processes have logged, and how they have ended. */

@@ -40,11 +40,12 @@ describe('beside a loss', () => {
 
 describe('beside a violation without faults', () => {
   it('a record that is lost by overtaking is found', async () => {
-    const model = memberService(({ n, id }, world) => {
+    const service = memberService(({ n, id }, world) => {
       if (n % 2 === 1) return world.get('members', memberOf(n)) && world.put('devices', { key: id })
       world.put('members', { key: memberOf(n), id })
       for (const _ of [1, 2]) world.call('http://mail.test/welcome', {})
     }, false)
+    const model = { ...service, sinks: { 'table members': {}, 'table devices': {}, 'host mail.test': {} } }
     expect(await reportOf(model, SIX, 0)).toEqual(['handled-twice POST http://mail.test/welcome'])
     expect(await reportOf(model, SIX, 1)).toContainEqual(expect.stringMatching(/^never-handled/))
   })

@@ -70,7 +70,13 @@ it.each<[string, Model]>([
     'updates one total twice',
     { handle: (one, world) => (bills(one, world), world.add('totals', 'all', 1), world.add('totals', 'all', 2)) },
   ],
-  ['chooses one of two sinks', { handle: ({ id, n }, world) => world.send(isLarge(n) ? 'rejected' : 'approved', id) }],
+  [
+    'chooses one of two listed sinks',
+    {
+      writes: [{ name: 'rejected' }, { name: 'approved' }],
+      handle: ({ id, n }, world) => world.send(isLarge(n) ? 'rejected' : 'approved', id),
+    },
+  ],
   [
     'has other sinks for another feed',
     {

@@ -26,10 +26,14 @@ describe('a record that overtakes an earlier one of its entity', () => {
       else if (world.get('members', memberOf(n))) world.put('devices', { key: id })
       else handleEarly(record, world)
     }
-  const DROPS = memberService(
-    withEarlyDevices(() => {}),
-    false,
-  )
+  const sinks = { 'table members': {}, 'table devices': {} }
+  const DROPS = {
+    ...memberService(
+      withEarlyDevices(() => {}),
+      false,
+    ),
+    sinks,
+  }
 
   it('fails a trial in which it came in order, if it would be lost', async () => {
     const { findings } = await verdictOf(DROPS, upTo(6))
@@ -65,7 +69,7 @@ describe('a record that overtakes an earlier one of its entity', () => {
   it.each<[string, Model]>([
     ['upstream waits', { ...DROPS, conditions: { overtakingSteps: false } }],
     ['upstream waits for handwritten steps', { ...handwritten, conditions: { overtakingSteps: false } }],
-    ['its sink is optional', { ...DROPS, sinks: { 'table devices': { optional: true } } }],
+    ['its sink is optional', { ...DROPS, sinks: { ...sinks, 'table devices': { optional: true } } }],
     ['it goes to another sink', { ...DROPS, handle: withEarlyDevices(({ id }, world) => world.claim('early', id)) }],
     ['it is stored anyway', { ...DROPS, handle: withEarlyDevices(({ id }, world) => world.claim('devices', id)) }],
   ])('passes if %s', async (_, model) => {

@@ -131,5 +131,51 @@ it('a table of rejections needs a stated role if all records reach it, although 
   const handle = rejecting(() => true)
   expect(await whyOf({ handle })).toMatchObject(unknown('sink-role-needed', 'table rejected_records'))
   expect(await outcomeOf({ handle, sinks: { 'table rejected_records': { role: 'result' } } }, [0])).toBe('valid')
-  expect(await whyOf({ handle: rejecting(n => n % 2 === 0) })).toBeUndefined()
+  const sinks = { 'table rejected_records': {}, 'table bills': {} }
+  expect(await whyOf({ handle: rejecting(n => n % 2 === 0), sinks })).toBeUndefined()
+})
+
+describe('a sink that the definition does not list', () => {
+  const odd: Handler = ({ id, n }, world) => world.put(n % 2 === 0 ? 'bills' : 'set_aside', { id })
+  const all: Handler = ({ id }, world) => world.put('set_aside', { id })
+  const feeds = [{ name: 'charges' }, { name: 'refunds' }]
+  const unreached = (table: string) => ({
+    unreachedWrites: [{ text: 'INSERT (main.js:7)', kind: 'table' as const, table }],
+  })
+
+  it.each<[string, Model]>([
+    ['only some records of a feed reach it', { handle: odd }],
+    ['only one of two feeds reaches it', { handle: odd, feeds }],
+    [
+      'it takes the place of a result, although an inbox has all records',
+      {
+        handle: (one, world) => (world.claim('inbox', one.id), odd(one, world)),
+        feeds,
+        sinks: { 'table bills': {}, 'table inbox': {} },
+      },
+    ],
+    ['another write never runs', { handle: all, baseline: unreached('table bills') }],
+    [
+      'another write never runs, and only an inbox is listed',
+      {
+        handle: (one, world) => (world.claim('inbox', one.id), all(one, world)),
+        baseline: unreached('table bills'),
+        sinks: { 'table inbox': {} },
+      },
+    ],
+    ['another table is never written', { handle: all, baseline: { tables: ['table set_aside', 'table bills'] } }],
+  ])('may hold rejections if %s', async (_, model) => {
+    expect(await whyOf(model)).toMatchObject(unknown('sink-role-needed', "'table set_aside': {}"))
+    const sinks = { ...model.sinks, 'table set_aside': {}, ...(model.handle === odd && { 'table bills': {} }) }
+    expect(await outcomeOf({ ...model, sinks }, [0, 1])).toBe('valid')
+  })
+
+  it.each<[string, Model]>([
+    ['the service has no other', { handle: all, feeds }],
+    ['the write that never runs is to the same table', { handle: all, baseline: unreached('table set_aside') }],
+    [
+      'the write that never runs is for dead letters',
+      { handle: all, baseline: unreached('table parked'), sinks: { 'table parked': { role: 'dead-letter' } } },
+    ],
+  ])('is a result if %s', async (_, model) => expect(await outcomeOf(model, [0, 1])).toBe('valid'))
 })

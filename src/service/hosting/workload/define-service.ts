@@ -100,7 +100,7 @@ export function serviceIn(
   folder: string,
   options: ServiceOptions,
   file?: string,
-  origin: Pick<ResolvedService, 'isWithoutConfig'> = {},
+  origin: Pick<ResolvedService, 'isWithoutConfig' | 'isDraft'> = {},
 ): ServiceWorkload {
   const sampled = withSamples(checkedOptions(options), folder)
   const given = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })

@@ -10,7 +10,7 @@ import type { DrainContext, DrainResult } from '../../../../workloads/contract.t
 import { drainForUser } from '../../../../workloads/user/fed-topics.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
 import type { TopicSpec } from '../../../config/workload.ts'
-import { databaseRows, unlistedKeys } from '../../databases/database-state.ts'
+import { databaseRows, tableSinks, unlistedKeys } from '../../databases/database-state.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
@@ -45,7 +45,7 @@ export function* drainServices(
   doubtUnplannedAborts(runState)
   runState.activity.concludes(context.env.now())
   const rows = databaseRows(runState)
-  const keysAndFiles = keysAndFilesOf(runState)
+  const unlistedState = unlistedStateOf(definition, runState)
   for (const effect of runState.files.effects('listed')) runState.sideEffects.push(effect)
   runState.rowHistory?.update(rows, undefined)
   const producerIds = traffic?.producerIds ?? new Set()
@@ -83,7 +83,7 @@ export function* drainServices(
   runState.finalState = {
     state: surroundings.withAllIds([...rows, ...traces.filter(({ sink }) => !isStored(sink))], runState),
     undeclared: unread.map(topic => sinkName('topic', topic)),
-    ...keysAndFiles,
+    ...unlistedState,
     // A record may have only a UUID, which the other side effects connect with a request.
     forwarded:
       forwarded.length === 0 ? [] : surroundings.withAllIds([...traces, ...forwarded], runState).slice(traces.length),
@@ -94,7 +94,10 @@ export function* drainServices(
   return result
 }
 
-function keysAndFilesOf(runState: ServiceState): Pick<FinalState, 'unlisted' | 'fileDigests'> {
+function unlistedStateOf(
+  { command }: ResolvedService,
+  runState: ServiceState,
+): Pick<FinalState, 'unlisted' | 'fileDigests' | 'tables'> {
   const { files, rowWrites } = runState
   const toKeys = rowWrites.committed.flatMap(one => (one.isUndeclared ? { ...one, sink: one.table } : []))
   return {
@@ -103,6 +106,7 @@ function keysAndFilesOf(runState: ServiceState): Pick<FinalState, 'unlisted' | '
       writes: [...toKeys, ...files.unlistedWrites],
     },
     fileDigests: files.digests(),
+    ...(command !== undefined && { tables: tableSinks(runState) }),
   }
 }
 

@@ -14,6 +14,7 @@ import { shortened } from '../../../base/text/shortened.ts'
 import { refusedWithRemedy } from '../../refused-connections.ts'
 import { isStored } from '../../side-effects.ts'
 import { deadLettered, doubtfulResult, missingDeadLetter, refusedRequest } from './refused-input.ts'
+import { unlistedResult } from './unlisted-results.ts'
 import type { SinkError, SinkWrite } from '../../record/writes.ts'
 
 export interface BaselineProblem {
@@ -46,7 +47,8 @@ export function findProblem(definition: ResolvedService, baseline: RunObservatio
     (baseline.isStuck ? undefined : missingDeadLetter(steps)) ??
     rejected(definition, baseline, sinks) ??
     unreadPartition(baseline) ??
-    unchangedTable(baseline, sinks)
+    unchangedTable(baseline, sinks) ??
+    unlistedResult(definition, baseline, steps, sinks)
   )
 }
 

@@ -141,7 +141,7 @@ export const hasDefinedInput = ({ hasConditions, steps }: RunObservation): boole
   hasConditions !== true && !steps.some(({ isVaried }) => isVaried)
 
 /** The changed columns of a seeded row count as their table. */
-const resultsOf = ({ results }: LocatedStep): readonly string[] =>
+export const resultsOf = ({ results }: LocatedStep): readonly string[] =>
   [...results].map(([sink, [effect]]) => effect?.seeded?.sink ?? sink)
 
 /**

@@ -16,6 +16,7 @@ import type { SinkError, SinkWrite } from '../../record/writes.ts'
 import type { FinalState, LoggedError, RealTimeEnd, RefusedAddress, StepInterval } from '../../record/service-record.ts'
 import type { LaterTimer, ReadTopic } from '../../record/traffic-record.ts'
 import type { RowChanges } from '../../record/row-history.ts'
+import type { UnreachedWrite } from './unreached-writes.ts'
 
 /** An input record, as the final read of all partitions (the drain) found it. */
 export interface LoggedInput {
@@ -90,6 +91,8 @@ export interface RunObservation extends FinalState {
   readonly outsideOrigins?: readonly string[]
   /** The sink of each `GET` since the first input that `sinks` does not list. */
   readonly unlistedReads?: readonly string[]
+  /** Present only for a serial run of a simulated service. */
+  readonly unreachedWrites?: readonly UnreachedWrite[] | undefined
   /** The timers that were too long to wait for. */
   readonly laterTimers?: readonly LaterTimer[] | undefined
   /** The lifetimes of the credentials that the service has obtained. */

@@ -7,6 +7,7 @@ import { isStored } from '../../side-effects.ts'
 import { baselineNotes } from './notes.ts'
 import type { RunObservation } from './observation.ts'
 import { observeSteps, type ReadPositions } from './observe-steps.ts'
+import { unreachedWrites } from './unreached-writes.ts'
 import { callsIn } from '../../../../checkers/consistency/calls.ts'
 import { isListed } from '../../definition/failure-responses.ts'
 import type { ServiceRecord } from '../../record/service-record.ts'
@@ -33,6 +34,7 @@ export function observeRun(definition: ResolvedService, run: ServiceRecord): Run
     ),
     outsideOrigins: calls.origins,
     unlistedReads: calls.unlistedReads,
+    unreachedWrites: intervals.length > 0 ? unreachedWrites(run.coverage) : undefined,
     laterTimers: traffic?.laterTimers,
     tokenIssuers: calls.tokenIssuers,
     tokenLifetimesMs: calls.tokenLifetimesMs,

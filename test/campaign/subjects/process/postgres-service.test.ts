@@ -20,6 +20,7 @@ const CHECK = `*check(trial) {
   const [bills, orders] = [trial.sql('SELECT id FROM bills').length, Object.values(trial.log).flat().length]
   if (bills !== orders) yield { anomaly: 'unbilled', title: bills + ' bills for ' + orders + ' orders.' }
 }`
+const TOTALS = "sinks: { 'table bills': {}, 'table totals': {} }"
 const CONFIG = ['--config', 'trial.config.mjs']
 
 afterAll(removeFolders)
@@ -63,7 +64,7 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     async () => {
       const experiments = [[{ fault: 'cut', point: 'after postgres UPDATE totals (no id)' } as const]]
       const token = experimentToken({ workload: 'biller', anomaly: 'wrong-state', instances: 1, experiments })
-      const folder = project('adds-again', 'sinks: {}')
+      const folder = project('adds-again', TOTALS)
       const live = await trial(folder, 'replay', token, ...CONFIG, '--out', 'runs')
       const [stored = ''] = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(path =>
         path.endsWith('verdict.json'),
@@ -72,7 +73,7 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
       expect(JSON.parse(readFileSync(join(folder, stored), 'utf8'))).toMatchObject({
         finding: { anomaly: 'wrong-state', evidence: { place: 'table totals', drift: 'surplus' } },
       })
-      const withoutProcess = project('', `sinks: {}, command: ['false']`)
+      const withoutProcess = project('', `${TOTALS}, command: ['false']`)
       const replayed = await trial(withoutProcess, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report')
       expect(replayed.code, replayed.stderr).toBe(1)
     },
@@ -89,13 +90,23 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
   })
 
   it("passes a user's check, although it exits whenever it is idle", NIGHTLY, async () => {
-    const { code, stderr, passes } = await run('ends-when-idle', `instances: 2, ${CHECK}`, '--rounds', '1')
+    const { code, stderr, passes } = await run(
+      'ends-when-idle',
+      `instances: 2, sinks: { 'table bills': {} }, ${CHECK}`,
+      '--rounds',
+      '1',
+    )
     expect(code, stderr).toBe(0)
     expect(passes[0]!.tried).toMatchObject([{ isInjected: true }])
   })
 
   it('passes when it is killed in the relay of its outbox', NIGHTLY, async () => {
-    const { code, stderr, passes } = await run('outbox', `allowed: ['handled-twice']`, '--rounds', '1')
+    const { code, stderr, passes } = await run(
+      'outbox',
+      `sinks: { 'table outbox': {} }, allowed: ['handled-twice']`,
+      '--rounds',
+      '1',
+    )
     expect(code, stderr).toBe(0)
     expect(passes[0]!.tried).toMatchObject([{ round: 'kill before postgres UPDATE outbox', isInjected: true }])
   })

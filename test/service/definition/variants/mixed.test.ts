@@ -54,8 +54,9 @@ function accounts(KEEPS: keyof typeof SERVICES, MISTAKE = '', more: Partial<Serv
     ...('postgres' in own && { DATABASE_URL: '{postgres}' }),
     ...('redis' in own && { REDIS_URL: '{redis}' }),
   }
+  const sinks = 'postgres' in own ? { 'table accounts': {} } : {}
   const env = { KAFKA_BROKERS: '{kafka}', TOPIC: own.feeds[0]!.name, KEEPS, MISTAKE, ...urls }
-  return defineService({ name: 'accounts', entry: '../../programs/accounts.cjs', env, sinks: {}, ...own, ...more })
+  return defineService({ name: 'accounts', entry: '../../programs/accounts.cjs', env, sinks, ...own, ...more })
 }
 
 function withRoute() {

@@ -13,6 +13,8 @@ export const ORDERS = {
 export const PAYMENTS = { name: 'payments', samples: { file, ids: ['key', 'value.paymentId', 'value.orderId'] } }
 export const TRANSFERS = { name: 'transfers', samples: { file, ids: ['key', 'value.transferId', 'value.accountId'] } }
 
+const tablesOf = (feed: string): string[] => (feed === 'orders' ? ['orders', 'stock'] : ['payments'])
+
 export const stockroom = ({ env, feeds = [ORDERS], ...options }: Partial<ServiceOptions> = {}) =>
   defineService({
     name: 'stockroom',
@@ -27,6 +29,6 @@ export const stockroom = ({ env, feeds = [ORDERS], ...options }: Partial<Service
         CREATE TABLE shipments (id text PRIMARY KEY);
         CREATE TABLE reviews (id text PRIMARY KEY)`,
     },
-    sinks: {},
+    sinks: Object.fromEntries(feeds.flatMap(({ name }) => tablesOf(name)).map(table => [`table ${table}`, {}])),
     ...options,
   })

@@ -41,7 +41,7 @@ const accounts = (more: Partial<ServiceOptions> = {}, MISTAKE = '') =>
     feeds: [{ ...FEED, key }],
     records: [20, 20],
     postgres: { migrations: 'CREATE TABLE accounts (id text PRIMARY KEY, units int)' },
-    sinks: {},
+    sinks: { 'table accounts': {} },
     ...more,
   })
 
