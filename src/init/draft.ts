@@ -46,6 +46,8 @@ export interface Draft {
   readonly proposedSinks?: Readonly<Record<string, ProposedSink>>
   /** The sinks without a role in which the service has reported that it rejects all input. */
   readonly rejectingSinks?: readonly string[]
+  /** The sinks that have the role `dead-letter` because of a try, and not of their name. */
+  readonly refusalSinks?: readonly string[]
   /** The entries of `sinks` with at-least-once delivery. */
   readonly relayedTopics?: readonly string[]
   readonly postgres?: DraftPostgres
@@ -176,6 +178,8 @@ export interface Observed extends ServiceWatch {
   readonly written: readonly string[]
   /** The Redis keys and files without a role that the input has changed, and that are still there. */
   readonly unlisted?: readonly string[]
+  /** The code has a write, or the database a table, that no input has reached. */
+  readonly hasUnusedWrites?: boolean
   /** All tables of the service's PostgreSQL or MySQL, as sink names. */
   readonly tables: readonly string[]
   readonly history: History

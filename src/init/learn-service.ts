@@ -154,7 +154,7 @@ const failureSinks = (records: readonly ObservedRecord[]): readonly string[] =>
   })
 
 /** Returns the draft that goes into the config file, with its `sinks`. */
-export function finalDraft({ service, draft, observed, hasSideEffects }: LearnedService): Draft {
+export function finalDraft({ service, draft, observed, hasSideEffects, refusalSinks }: LearnedService): Draft {
   const { records = [], written = [], tables = [], topics } = observed ?? {}
   const reads = [...(topics?.reads ?? [])]
   // A config without a checked feed does not load. So the feeds are checked even if their records only led to failures.
@@ -164,6 +164,7 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
     files: ownFiles(service),
     results: hasSideEffects ? resultsIn(observed!) : [],
     failures: onlyFails ? failureSinks(records) : [],
+    refusalSinks,
     reads,
     observed,
     known: [...written, ...tables, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],

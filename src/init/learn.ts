@@ -65,6 +65,8 @@ export interface Learned {
   readonly failingTopics?: readonly string[]
   /** The topics and routes of which the service has lost some input without faults. */
   readonly lossyInputs?: readonly string[]
+  /** The sinks that get records which the service does not understand, and those of the draft that get no further. */
+  readonly refusalSinks?: readonly string[]
   /** The files of the user's samples that had no side effect. */
   readonly failedSamples: readonly string[]
   readonly assumes: readonly string[]

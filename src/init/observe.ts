@@ -2,7 +2,7 @@
  * Runs a service once without faults, in the simulation or as a real process, and collects what it did. The learners of
  * `trial init` improve the config from this result.
  */
-import { parseSink, sinkName } from '../base/names/sink-name.ts'
+import { parseSink } from '../base/names/sink-name.ts'
 import type { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { ResolvedService } from '../service/definition/resolved-service.ts'
@@ -18,7 +18,9 @@ import { surveyCommand, type SurveyOptions } from '../campaign/subjects/process/
 import { runControl } from '../trial/run-plan.ts'
 import { failedStatementsOf } from './command/failed-statements.ts'
 import type { Observed } from './draft.ts'
-import { Tables } from './records/tables.ts'
+import { tableSinks } from '../service/databases/database-state.ts'
+import { unusedWrites } from '../service/verdict/baseline/unlisted-results.ts'
+import { unreachedWrites } from '../service/verdict/observation/unreached-writes.ts'
 import { hasLooped } from './repetitions.ts'
 import type { Address } from '../service/hosting/runtime.ts'
 import { resolveService } from '../service/definition/resolve-service.ts'
@@ -132,14 +134,6 @@ export function observedProcess(survey: CommandSurvey, workload: ServiceWorkload
   }
 }
 
-function tablesOf(runState: ServiceState): readonly string[] {
-  const postgres = runState.postgresDatabase
-  const mysql = runState.stores.get('mysql')
-  const ofMysql = (mysql?.query(['show tables']) ?? []) as readonly Readonly<Record<string, string>>[]
-  const names = [...(postgres === undefined ? [] : new Tables(postgres).names()), ...ofMysql.flatMap(Object.values)]
-  return names.map(name => sinkName('table', name.replaceAll('"', '')))
-}
-
 /** Redis keys are left out: they may be claims or caches, and only `redis.results` makes them results. */
 function writtenSinks({ steps, writes }: RunObservation): readonly string[] {
   const start = Math.min(...steps.flatMap(({ deliveries }) => deliveries))
@@ -159,7 +153,7 @@ function unlistedSinks({ steps, unlisted, fileDigests = [], realTime }: RunObser
 
 type Work = Pick<
   Observed,
-  'records' | 'written' | 'unlisted' | 'sideEffects' | 'state' | 'updated' | 'tables' | 'history'
+  'records' | 'written' | 'unlisted' | 'hasUnusedWrites' | 'sideEffects' | 'state' | 'updated' | 'tables' | 'history'
 >
 
 const NO_WORK: Work = {
@@ -176,7 +170,7 @@ const NO_WORK: Work = {
 function workOf({ record, runState }: FinishedRun<ServiceTypes>, given: ResolvedService): Work {
   const { history, isDrained } = record
   const { traffic, sideEffects } = runState
-  const tables = tablesOf(runState)
+  const tables = tableSinks(runState)
   if (!isDrained || traffic === undefined || traffic.reads === 0) return { ...NO_WORK, sideEffects, tables, history }
   const named = (topics: readonly { readonly name: string }[] = []) => topics.map(({ name }) => ({ name }))
   const definition = resolveService({
@@ -197,11 +191,13 @@ function workOf({ record, runState }: FinishedRun<ServiceTypes>, given: Resolved
     topic: source,
     sideEffects: [...results.values()].flat(),
   }))
+  const withCode = { ...run, unreachedWrites: unreachedWrites(record.coverage) }
   const updated = new Set(runState.rowWrites.committed.flatMap(({ table, overwrites }) => (overwrites ? table : [])))
   return {
     records: withSampleWork(records, run, given),
     written: writtenSinks(run),
     unlisted: unlistedSinks(run),
+    hasUnusedWrites: unusedWrites(withCode, new Sinks(given)).length > 0,
     sideEffects,
     state: run.state,
     updated,

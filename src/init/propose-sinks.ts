@@ -28,12 +28,16 @@ interface SinkEvidence {
   readonly results: readonly string[]
   /** The sinks in which the service has only reported that it rejects the records. */
   readonly failures?: readonly string[]
+  /** The sinks that a try has shown to get rejected records. */
+  readonly refusalSinks?: readonly string[] | undefined
   /** The topics that the service reads, in addition to the feeds. */
   readonly reads: readonly string[]
   /** Further sinks that are known to exist. */
   readonly known: readonly string[]
   readonly observed: Observed | undefined
 }
+
+const OR_RESULT = 'If that is a result, write {} for it'
 
 const topicSink = (topic: string): string => sinkName('topic', topic)
 const isTopic = (sink: string): boolean => parseSink(sink).kind === 'topic'
@@ -51,6 +55,7 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const reads = [...draft.feeds.map(({ topic }) => topic), ...evidence.reads]
   const isRead = (sink: string): boolean => reads.map(topicSink).includes(sink)
   const { observed, failures = [] } = evidence
+  const refusalSinks = (evidence.refusalSinks ?? []).map(entryOf)
   const { certain: logins = [], possible = [] } = observed ? loginsIn(observed) : {}
   // A login before the first input is no result, and needs no role.
   const possibleLogins = possible.filter(sink => evidence.results.includes(sink))
@@ -78,7 +83,7 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
       return isNew && isWritable(sink, draft)
     })
   const sinks: Record<string, SinkRole> = {}
-  for (const sink of take(results)) sinks[sink] = 'result'
+  for (const sink of take(results)) sinks[sink] = refusalSinks.includes(sink) ? 'dead-letter' : 'result'
   for (const sink of take(deadLetters.filter(namesDeadLetters))) sinks[sink] = 'dead-letter'
   for (const sink of take(logins.map(endpointOf))) sinks[sink] = 'bookkeeping'
   const relayed = observed === undefined ? [] : relayedTopics(observed)
@@ -98,11 +103,8 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   )
   propose(unused, 'bookkeeping', sink => `without faults, ${sink} got no record, and may be for retries or alerts`)
   propose(possibleLogins.map(endpointOf), 'bookkeeping', sink => `${sink} returned a credential, as a login does`)
-  propose(
-    (observed?.unlisted ?? []).filter(sink => !observed!.claims.has(sink)),
-    'bookkeeping',
-    sink => `input changes ${sink}, as it would a cache, a limit or a log. If that is a result, write {} for it`,
-  )
+  const unlisted = (observed?.unlisted ?? []).filter(sink => !observed!.claims.has(sink))
+  propose(unlisted, 'bookkeeping', sink => `input changes ${sink}, as it would a cache, a limit or a log. ${OR_RESULT}`)
   const reached = [...(observed?.written ?? []), ...(observed?.process?.writes.map(topicSink) ?? [])].map(entryOf)
   const rejections = [
     ...failures.map(entryOf),
@@ -112,7 +114,7 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const rejectingSinks = [...new Set(rejections)].filter(
     sink => results.length === 0 && !isRead(sink) && !(sink in sinks) && isWritable(sink, draft),
   )
-  return { ...next, rejectingSinks }
+  return { ...next, rejectingSinks, ...(refusalSinks.length > 0 && { refusalSinks }) }
 }
 
 /** A try may have proposed `delivery` for a topic before its relay was recognized. */
@@ -206,14 +208,20 @@ function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads
 }
 
 /** Returns lines that tell the user which settings weaken the check. */
-export function sinkAssumptions({ sinks = {}, relayedTopics: relayed = [] }: Draft): readonly string[] {
-  const line = (role: SinkRole, label: string, text: string): readonly string[] => {
-    const names = Object.keys(sinks).filter(sink => sinks[sink] === role)
-    return names.length === 0 ? [] : [`${label} ${named(names)}: ${text}`]
-  }
+export function sinkAssumptions({ sinks = {}, relayedTopics: relayed = [], refusalSinks = [] }: Draft) {
+  const line = (names: readonly string[], label: string, text: string): readonly string[] =>
+    names.length === 0 ? [] : [`${label} ${named(names)}: ${text}`]
+  const withRole = (role: SinkRole) => Object.keys(sinks).filter(sink => sinks[sink] === role)
+  const tried = withRole('dead-letter').filter(sink => refusalSinks.includes(sink))
+  const byName = withRole('dead-letter').filter(sink => !tried.includes(sink))
   return [
-    ...line('dead-letter', 'guessed  ', 'for dead letters, by name. A record there needs no result; check `sinks`'),
-    ...line('bookkeeping', 'unchecked', 'a login, since it returns `access_token`'),
+    ...line(byName, 'guessed  ', 'for dead letters, by name. A record there needs no result; check `sinks`'),
+    ...line(
+      tried,
+      'guessed  ',
+      `for dead letters, since a record without any known field gets there too. ${OR_RESULT}`,
+    ),
+    ...line(withRole('bookkeeping'), 'unchecked', 'a login, since it returns `access_token`'),
     ...relayed.map(sink => `accepts   equal copies in ${sink}, because a relay sends stored rows at least once`),
   ]
 }

@@ -18,10 +18,16 @@ import type { CommandWorkload } from '../../workloads/kinds.ts'
 const FIRST_RECORDS = 6
 
 /** @throws TrialError if the draft is refused */
-export const commandOf = async (draft: Draft, { file, root, here }: ConfigPlace): Promise<CommandWorkload> =>
+export const commandOf = async (
+  draft: Draft,
+  { file, root, here }: ConfigPlace,
+  isDraft?: true,
+): Promise<CommandWorkload> =>
   serviceIn(
     resolve(dirname(file)),
     (await evaluateConfig(definitionText(draft, root, here), file)) as ServiceOptions,
+    undefined,
+    isDraft && { isDraft },
   ) as CommandWorkload
 
 export const commandTries =
@@ -29,7 +35,7 @@ export const commandTries =
   async (draft, { isAlone = false } = {}) => {
     const feeds = draft.feeds.map(feed => withPartitions(asTried(feed), firstKinds(draft, feed).length, isAlone))
     const tried = { ...draft, feeds, fields: { ...draft.fields, ...(isAlone && { instances: '1' }) } }
-    return observeCommand(() => commandOf(tried, place), options)
+    return observeCommand(() => commandOf(tried, place, true), options)
   }
 
 /**

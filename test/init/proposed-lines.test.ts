@@ -157,6 +157,22 @@ it('ends with 2 for an edited config until its lines are accepted or deleted', a
   }
 })
 
+it.each([
+  ['rejects every record', '/^P-[A-Z]{2}$/.test(record.parcelId)', "{ role: 'dead-letter' }", 2],
+  ['accepts them', 'record.parcelId === undefined', '{}', 0],
+])('tells rejections from results without their name, if the service %s', LONG, async (_, isRare, entry, exitCode) => {
+  const send = (topic: string) =>
+    `await producer.send({ topic: '${topic}', messages: [{ value: JSON.stringify(record) }] })`
+  const before = 'const producer = kafka.producer(); await producer.connect()'
+  const cwd = installed({
+    'main.js': program({ before, handler: `if (${isRare}) ${send('labels')}; else ${send('set-aside')}` }),
+    'parcel.json': '{ "parcelId": 7 }',
+  })
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'parcel.json')
+  expect(readFileSync(join(cwd, 'trial.config.ts'), 'utf8'), stdout).toContain(`'topic set-aside': ${entry}`)
+  expect([code, stdout.includes('without any known field')], stdout).toEqual([exitCode, exitCode === 2])
+})
+
 it('writes a config that cannot pass for a service that only reports errors', LONG, async () => {
   const cwd = installed({
     'main.js': program({

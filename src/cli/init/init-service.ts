@@ -45,6 +45,7 @@ import { triedWithLines } from '../../init/propose-from-findings.ts'
 import { hasLooped, withoutTimes } from '../../init/repetitions.ts'
 import type { Draft, Run } from '../../init/draft.ts'
 import { withLateWork } from '../../init/late-work.ts'
+import { withRefusalSinks } from '../../init/refusal-sinks.ts'
 import { hasEqualRecords } from '../../init/lost-inputs.ts'
 
 /** Programs that are tried until one works. */
@@ -142,7 +143,7 @@ async function initEntry(
   const run: Run = (draft, options) => tryDraft(draft, request.place, options)
   const tries = (because: string): void => tellTry(output, `${service.name}: ${masked(because)}`)
   const completed = learned.hasSideEffects ? await withLateWork(learned, run, tries) : learned
-  return writeAndTell(completed, { ...request, isTried }, output)
+  return writeAndTell(await withRefusalSinks(completed, run), { ...request, isTried }, output)
 }
 
 async function writeAndTell(first: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {

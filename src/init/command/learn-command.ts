@@ -18,6 +18,9 @@ import { filesIn } from './found-command.ts'
 import { fixedPortLearner } from './listening-port.ts'
 import { type RecordGuess, RecordShapes } from './record-shapes.ts'
 import { withoutUnusedDatabases } from './unused-databases.ts'
+import { withRefusalSinks } from '../refusal-sinks.ts'
+import { ProgramCode } from '../parsers/code/program-code.ts'
+import { topicsIn } from '../project/source-topics.ts'
 import { leftOut } from '../left-out.ts'
 import { isSameRoute } from '../requests/routers.ts'
 
@@ -40,7 +43,9 @@ export async function learnCommand(start: CommandStart, learning: Learning, firs
   const hints = quantityHintsOf(start.found.project, start.files)
   const ofPort = start.canIsolate ? [fixedPortLearner(draft => start.mainOf(draft))] : []
   const learners = { starting: [new PrerequisitesLearner(), ...ofPort, start], guesses: guessesOf(start), hints }
-  const learned = withoutUnusedDatabases(await learn(first, learners, { ...learning, given }))
+  const tried = withoutUnusedDatabases(await learn(first, learners, { ...learning, given }))
+  const topics = topicsIn(new ProgramCode(start.found.project, start.found.files))
+  const learned = await withRefusalSinks(tried, learning.run, [...topics, ...tried.draft.writes])
   // Routes from the project's OpenAPI file are not the user's samples, so their failures are not reported.
   if (given !== learning.given) return completed(start, { ...learned, failedSamples: [] })
   const unsent = projectRoutes(start).filter(one => !given.routes.some(other => isSameRoute(one, other)))
@@ -106,6 +111,7 @@ function completed({ found }: CommandStart, learned: Learned): Learned {
     files: found.files,
     results: learned.hasSideEffects ? results : [],
     reads: tried.writes.filter(topic => topics?.reads.has(topic) ?? true),
+    refusalSinks: learned.refusalSinks,
     observed: learned.observed,
     known: [...sinks, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   }
