@@ -151,7 +151,11 @@ const WITHOUT_POSTGRES: readonly Described[] = [
     name: 'mailer',
     definition: { entry: `${TESTS}/mailer.cjs`, env: { MAIL_URL: 'http://mail.example' }, feeds: ORDERS },
   },
-  { name: 'sqlite', definition: { entry: `${TESTS}/keeper.cjs`, env: { STORE: 'sqlite' }, feeds: ORDERS } },
+  {
+    name: 'sqlite',
+    definition: { entry: `${TESTS}/keeper.cjs`, env: { STORE: 'sqlite' }, feeds: ORDERS },
+    printed: { instances: 1 },
+  },
   { name: 'uploader', definition: { entry: './programs/uploader.mjs', feeds: ORDERS } },
   {
     name: 'changelog',
