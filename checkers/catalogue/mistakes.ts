@@ -182,7 +182,7 @@ export const MISTAKES = {
   },
   'stale-write': {
     evidence: 'The write for a record replaced what a later record of the same partition had written to the row.',
-    fix: 'Store a version or the offset in the row, and update it only `WHERE` the stored one is lower.',
+    fix: 'Give each event a version, store it in the row, and update the row only `WHERE` the stored one is lower.',
   },
   overwritten: {
     isSymptom: true,

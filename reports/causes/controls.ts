@@ -1,6 +1,9 @@
 /** Defines the control runs with which a detector decides between causes that look alike in a single run. */
+import type { History } from '../../src/history/operation.ts'
+import type { Plan } from '../../src/plan/plan.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { SentInput } from '../story/input-steps.ts'
+import type { ObservedRun } from '../story/service/attempt-log.ts'
 import { type Attempt, hasSucceeded } from '../story/service/attempts.ts'
 
 /** How a control run differs from the trial. */
@@ -15,10 +18,19 @@ export type Control =
   | { readonly kind: 'restart'; readonly hosts: readonly string[] }
   /** All input is sent with pauses and without faults, so that no batches build up. */
   | { readonly kind: 'spread-input' }
+  /** The faults stay. All operations but the first, or only those after the faults, come later. */
+  | { readonly kind: 'later-operations'; readonly which: 'after-first' | 'after-faults' }
   /** One more record like this one is sent long after `readAt`. */
   | { readonly kind: 'further-record'; readonly id: number; readonly readAt: number }
 
+export interface ObservedControl extends ObservedRun {
+  readonly plan: Plan
+  readonly history: History
+  readonly inputs: readonly SentInput[]
+}
+
 export interface ControlRun {
+  readonly observed?: ObservedControl
   /** Whether the service has committed an offset beyond the first record of any partition. */
   readonly hasCommitted?: boolean
   /** The topics to which the members of its groups have subscribed. */

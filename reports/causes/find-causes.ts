@@ -8,6 +8,8 @@ import { refines } from '../../checkers/catalogue/refinements.ts'
 import { isOfClientRule } from '../../checkers/clients/client-causes.ts'
 import { findSubject, containsRecord } from '../story/find-subject.ts'
 import { recordActivity, type ServiceRun } from '../story/service/service-run.ts'
+import { isUserAnomaly } from '../story/finding-fields.ts'
+import { isHarmless } from './harmless-damage.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import { attemptLog } from '../story/service/attempt-log.ts'
@@ -146,7 +148,8 @@ export function findCauses(
   if (chosen.length === 0) return overwritten(context)
   // Add the stall's evidence only now. It names a partition, which `chooseClaims` would take for the claim's own.
   const { stall } = serviceEvidence(finding)
-  return chosen.map(({ cause, ...found }) => ({
+  const tested = isUserAnomaly(finding) ? chosen.filter(({ cause }) => !isHarmless(cause, context)) : chosen
+  return tested.map(({ cause, ...found }) => ({
     ...found,
     cause: withClientAdvice({ ...cause, evidence: { ...stall, ...cause.evidence } }, context),
   }))

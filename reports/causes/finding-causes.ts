@@ -9,7 +9,9 @@ import { containsRecord } from '../story/find-subject.ts'
 import { touchesSink } from '../story/service/row-match.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
-import { mayHaveWritten, attemptLog } from '../story/service/attempt-log.ts'
+import { mayHaveWritten, attemptLog, soleInputOf } from '../story/service/attempt-log.ts'
+import { hasSucceeded } from '../story/service/attempts.ts'
+import { isControl } from '../story/service/service-queries.ts'
 import { accountCause } from './account-causes.ts'
 import { lateStart } from './losses/late-start.ts'
 import { type Detector, idAt, recordFrom } from './detector.ts'
@@ -95,16 +97,28 @@ export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
   return [claim(causeOf('call-without-timeout', text, { id, call, waitedMs }, attempt.event.source), attempt)]
 }
 
-export const overtakingStep: Detector = ({ finding, reads }) => {
+export const overtakingStep: Detector = context => {
+  const { finding, reads } = context
   const { id, topic, partition, offset, overtaken } = serviceEvidence(finding)
   if (overtaken === undefined) return []
   const own = { id: id!, partition: partitionName(topic!, Number(partition)), offset: offset! }
   const earlier = { ...overtaken, partition: partitionName(overtaken.topic, overtaken.partition) }
-  const proof = [own, earlier].map(record => reads.find(one => containsRecord(one, record)))
+  const fetches = [own, earlier].map(record => reads.find(one => containsRecord(one, record)))
+  const attemptsFor = (input: number) =>
+    attemptLog(context).attempts.filter(one => soleInputOf(one)?.id === String(input) && hasSucceeded(one))
+  const awaited = attemptsFor(earlier.id).find(mayHaveWritten)
+  // This request has looked for what the earlier record had not yet written.
+  const early = attemptsFor(own.id).findLast(
+    one =>
+      one.index < (awaited?.settledIndex ?? Infinity) &&
+      one.query !== undefined &&
+      !isControl(one.query.data) &&
+      !mayHaveWritten(one),
+  )
   const text =
     `The service needs record ${earlier.id} of ${earlier.partition} before record ${id} of ${own.partition}, ` +
     'but Kafka keeps no order between these partitions.'
-  return [claim(causeOf('overtaking-step', text, { ...own, overtaken }), ...proof)]
+  return [claim(causeOf('overtaking-step', text, { ...own, overtaken }, early?.event), early, ...fetches, awaited)]
 }
 
 export const outputWithoutKey: Detector = context => {

@@ -7,12 +7,15 @@ import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
 import { loggedErrors } from '../story/service/service-failures.ts'
 import { observedEvents, type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
+import { errorVerb } from '../trace/words/services.ts'
 import type { DetectorContext } from './detector.ts'
 
 export interface Failure extends EventOfProcess {
   /** A text such as `SyntaxError: Unexpected token` or `exit code 1`. */
   readonly error: string
   readonly how: 'throws' | 'logs' | 'ends with'
+  /** The words for `how`. They say `throws` only if the error is known to have left the user's code. */
+  readonly verb: string
   readonly source: string | null
   /** The record, if the client has logged it with the error. */
   readonly record: PartitionOffset | undefined
@@ -49,6 +52,7 @@ export function failuresIn({ timeline, trace, attempts }: DetectorContext): Fail
       ...observed,
       error: data.error,
       how: 'throws',
+      verb: errorVerb(data.caughtBy !== undefined || logged !== undefined),
       source: data.source,
       record: loggedRecord(logged?.data.line ?? ''),
     }
@@ -71,7 +75,7 @@ export function failuresIn({ timeline, trace, attempts }: DetectorContext): Fail
     const error =
       exception?.error ?? filtered ?? MESSAGE.exec(data.line)?.[1]?.replace(/^Internal server error$/, HIDDEN)
     const source = exception?.source ?? attempts.findLast(isJustBefore)?.event.source ?? null
-    return error === undefined ? [] : [{ ...observed, error, how: 'throws', source, record }]
+    return error === undefined ? [] : [{ ...observed, error, how: 'throws', verb: 'throws', source, record }]
   })
   const ends = observedEvents('process-stopped', 'stopped', timeline, trace)
     .filter(({ data }) => data.how === 'halt' && data.reason !== CLEAN_EXIT)
@@ -79,12 +83,13 @@ export function failuresIn({ timeline, trace, attempts }: DetectorContext): Fail
       ...observed,
       error: data.reason,
       how: 'ends with',
+      verb: 'ends with',
       source: null,
       record: undefined,
     }))
   // Where exceptions cannot be observed, as in languages other than JavaScript, the log is the only evidence.
   const logged = loggedErrors({ timeline, trace })
     .filter(one => !one.isFromKafkaClient && ![...thrown, ...unseen].some(other => isSameProcess(one, other)))
-    .map((one): Failure => ({ ...one, how: 'logs', source: one.event.source, record: undefined }))
+    .map((one): Failure => ({ ...one, how: 'logs', verb: 'logs', source: one.event.source, record: undefined }))
   return [...thrown, ...unseen, ...logged, ...ends].sort((a, b) => a.index - b.index)
 }

@@ -5,6 +5,7 @@ import { listed } from '../../src/base/text/words.ts'
 import { masked } from '../../src/base/secrets/secrets.ts'
 import { shownWithin } from '../trace/words/phrases.ts'
 import { stepAt, type StoryFact, type StoryStep } from './story.ts'
+import type { Element } from '../../src/plan/shrink/elements.ts'
 import type { EventOfProcess } from './observed-events.ts'
 import type { FirstDifference } from './service/first-difference.ts'
 import type { FoundCause } from '../causes/detector.ts'
@@ -15,6 +16,7 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 /** A run of a user's code, and the finding that its story explains. */
 export interface UserRun extends SuiteRun {
   readonly isMinimal?: boolean
+  readonly needed?: readonly Element[]
   readonly causes?: readonly FoundCause[]
   readonly difference?: FirstDifference | undefined
 }
@@ -26,7 +28,7 @@ export interface Action {
   readonly at: number
   /** The indices of all events that its step tells. */
   readonly events: readonly number[]
-  /** It is part of starting up, an empty poll or the like, and is left out unless the finding follows from it. */
+  /** It is part of starting up, an empty poll or the like, and is left out unless it concerns the finding. */
   readonly isRoutine?: boolean
   /** It is an error, a missing response or the end of a process. */
   readonly isTrouble?: boolean
@@ -51,7 +53,7 @@ export function actionAt(
 export function eventAction(
   index: number,
   { timeline, nameOf }: ServiceRun,
-  code: 'event' | 'logged' | 'written' | 'row-read' = 'event',
+  code: 'consumer-controlled' | 'event' | 'logged' | 'written' | 'row-read' = 'event',
 ): Action {
   const event = timeline.events[index]!
   const isFault = event.kind === 'fault' || event.code === 'random-choice'

@@ -6,6 +6,7 @@
 import type { Finding } from '../../checkers/contract.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Plan } from '../../src/plan/plan.ts'
+import type { Element } from '../../src/plan/shrink/elements.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { suiteQuestion } from '../chain/suite-question.ts'
@@ -44,8 +45,10 @@ export interface StoryInput {
   readonly causes?: readonly FoundCause[]
   /** The first difference from the reference run. */
   readonly difference?: FirstDifference | undefined
-  /** Whether the plan is shrunk or is a scenario. The failure is then assumed to need each of its faults. */
+  /** Whether the plan is shrunk or is a scenario. The story then shows each of its faults. */
   readonly isMinimal?: boolean
+  /** The elements of the plan without which a run has passed. */
+  readonly needed?: readonly Element[]
   /** The records and requests that the trial sent to the user's code. */
   readonly inputs?: readonly SentInput[]
 }

@@ -7,6 +7,8 @@ import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
 import { chainTo } from '../trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { isNotCoveredBy, stepAt, type StoryStep } from './story.ts'
+import { holdOf } from '../../src/nemesis/holds.ts'
+import type { UserRun } from './action.ts'
 import { violationOf } from './cluster/violation.ts'
 import { type RunWithStory, whatBroke } from './cluster/what-broke.ts'
 
@@ -34,6 +36,21 @@ export function faultStorySteps(finding: Finding, run: FaultStepsRun): StoryStep
     return [stepAt({ code: 'event' }, text, index, event)]
   })
   return [...faults, ...randomFaults]
+}
+
+export function isFaultStep({ code, event }: StoryStep, { events }: Timeline): boolean {
+  const shown = events[event ?? -1]
+  return code === 'fault' || shown?.kind === 'fault' || shown?.code === 'random-choice'
+}
+
+/** Whether a run without the fault of this step has passed. A hold that aims a fault is a part of that fault. */
+export function isNeededFault(step: StoryStep, { needed = [], plan, timeline, trace }: UserRun): boolean {
+  const event = timeline.events[step.event ?? -1]
+  const traced = event && trace.at(event.row)
+  if (traced?.type === 'choice') return needed.some(one => one.kind === 'choice' && one.key === traced.key)
+  const id = step.code === 'fault' ? step.id : event && faultBegunIn(event)
+  const aimed = plan.faults.find(fault => id !== undefined && holdOf(fault, plan.faults)?.id === id)
+  return needed.some(one => one.kind === 'fault' && one.id === (aimed?.id ?? id))
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Finds the events from which a finding about the user's code follows, and what the run lacks. */
+/** Finds the events that a finding about the user's code concerns, and what the run lacks. */
 import { attemptLog, type ServiceAttempt, type ServiceLog } from './service/attempt-log.ts'
 import { attemptText, hasSucceeded } from './service/attempts.ts'
 import { builtInEvidence, callEvidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
@@ -10,7 +10,8 @@ import { containsRecord, findSubject, type PartitionOffset } from './find-subjec
 import { effectsOf, isRequest, isWrite, mayHaveWritten, type UserRequest } from '../chain/effects.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { isHarness } from './host-names.ts'
-import { lateStartOf } from '../chain/positions.ts'
+import { fetchesOf, lateStartOf, storedRecords } from '../chain/positions.ts'
+import { isStoredFor } from '../chain/trails.ts'
 import { listed } from '../../src/base/text/words.ts'
 import { operationOf } from '../chain/suite-question.ts'
 import { partitionNameOf } from '../trace/words/phrases.ts'
@@ -22,7 +23,7 @@ import { resultOf, surelyBelongsTo, tokensOf } from './service/compare-runs.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
 import { short, type UserRun } from './action.ts'
 import { untimedStep, type StoryStep } from './story.ts'
-import { confirmedCommits, fetchControlCalls } from './service/client-calls.ts'
+import { confirmedCommits, earlyDisconnects, fetchControlCalls, SHUTDOWN_US } from './service/client-calls.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/names/partition-name.ts'
 import { requestedCommits } from './service/requested-commits.ts'
@@ -38,13 +39,20 @@ export interface FindingEvents {
   readonly decisive?: number | undefined
   /** The ids and values that the finding is about. A long list of records or rows shows these. */
   readonly values: readonly string[]
+  readonly late?: readonly LateRead[]
+}
+
+/** A fetch that came only after a wrong result, with a sentence that says so. */
+export interface LateRead {
+  readonly index: number
+  readonly text: string
 }
 
 export function findingEvents(question: FindingQuestion | undefined, run: UserRun): FindingEvents {
   const parts =
     question === undefined
       ? [ofCalls(run), ofInputs(run), ofRecords(run), ofRow(run), ofDifference(run), ofRewind(run), ofStall(run)]
-      : [ofOperations(question, run)]
+      : [ofOperations(question, run), ofStall(run)]
   const named = checkerStorySteps(
     { ...run.finding, steps: run.finding.steps.filter(({ time }) => time === undefined) },
     run,
@@ -54,6 +62,7 @@ export function findingEvents(question: FindingQuestion | undefined, run: UserRu
     events: [...events, ...groundsOf(new Set(events), run)],
     decisive: parts.find(({ decisive }) => decisive !== undefined)?.decisive,
     values: [...new Set(parts.flatMap(({ values }) => values))],
+    late: parts.flatMap(({ late = [] }) => late),
   }
 }
 
@@ -116,7 +125,24 @@ function ofOperations(question: FindingQuestion, run: UserRun): FindingEvents {
     ],
     decisive: (commit ?? reader?.end ?? reader?.begin)?.index,
     values: chain.shown.flatMap(({ origin }) => origin.values),
+    late: question.isStall ? [] : lateReads(chain, run),
   }
+}
+
+/** The process of the wrong result may have read a record of another operation only after it had responded. */
+function lateReads({ readers, shown }: EffectChain, run: UserRun): LateRead[] {
+  const reader = readers.at(-1)
+  if (reader === undefined || operationOf(reader).end === undefined) return []
+  const { until } = operationOf(reader)
+  return shown
+    .filter(writer => writer !== reader && !isStoredFor([reader], writer.links))
+    .flatMap(storedRecords)
+    .flatMap(({ record, write }) => {
+      const first = fetchesOf(reader, record.partition, run).find(fetch => fetch.hasBrought(record))
+      if (write.index > until || first === undefined || first.index < until) return []
+      const text = `This process had not read offset ${record.offset} when its ${reader.origin.name} returned.`
+      return { index: first.index, text }
+    })
 }
 
 const exchangeOf = (ids: readonly string[], { timeline, trace }: UserRun): number[] =>
@@ -233,10 +259,7 @@ function ofRewind(run: UserRun): FindingEvents {
   return back === undefined ? NONE : { events: [highest!.index, back.index], decisive: back.index, values: [] }
 }
 
-/** A client that is told to stop at the end of the trial may get errors for this long. */
-const SHUTDOWN_US = 20_000_000
-
-/** The last pause of each stalled process, and the last request that a broker has refused since its last read. */
+/** For each process, the last call that controls its consumer, and the last refusal since its last read. */
 function ofStall(run: UserRun): FindingEvents {
   const { finding, timeline, trace } = run
   if (finding.anomaly !== 'no-progress') return NONE
@@ -249,7 +272,8 @@ function ofStall(run: UserRun): FindingEvents {
   )
   const lastOfEach = (all: readonly EventOfProcess[]): number[] =>
     [...groupBy(all, ({ event }) => event.host).values()].map(own => own.at(-1)!.index)
-  return { events: [...lastOfEach(refusals), ...lastOfEach(fetchControlCalls(run))], values: [] }
+  const calls = [...fetchControlCalls(run), ...earlyDisconnects(run)].sort((a, b) => a.index - b.index)
+  return { events: [...lastOfEach(refusals), ...lastOfEach(calls)], values: [] }
 }
 
 function ofDifference(run: UserRun): FindingEvents {

@@ -4,7 +4,13 @@
  */
 import { type Cause, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
-import { builtInEvidence, callEvidenceOf, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import {
+  builtInEvidence,
+  callEvidenceOf,
+  evidenceOf,
+  serviceEvidence,
+  stateEvidenceOf,
+} from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/names/partition-name.ts'
 import { isSameSink, parseSink } from '../../src/base/names/sink-name.ts'
 import type { Json } from '../../src/history/operation.ts'
@@ -95,6 +101,8 @@ export const MAX_INPUTS = 3
 export function followedIds(finding: Finding, cause: Cause | undefined): readonly string[] {
   // The calls of an API have steps of their own, which name them by their callers.
   if (callEvidenceOf(finding) !== undefined) return []
+  const { overtaken } = serviceEvidence(finding)
+  if (overtaken !== undefined) return [...reportedIds(finding), String(overtaken.id)]
   const named = [cause?.evidence['id'], cause?.evidence['laterId'], cause?.evidence['ids']].flat()
   const writers = stateEvidenceOf(finding)?.writers.filter(({ id }) => named.includes(id)) ?? []
   return writers.length === 0 ? reportedIds(finding) : writers.slice(0, MAX_INPUTS).map(({ id }) => String(id))

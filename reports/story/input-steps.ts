@@ -14,6 +14,8 @@ export interface SentInput {
   /** The id as the user's code sees it. */
   readonly id: number
   readonly isRequest: boolean
+  /** The key of a record that has one, as a text. */
+  readonly key?: string
   /** Whether the record is a tombstone or has a malformed value. */
   readonly isBroken?: true
   /** The topic or HTTP route, with the key and the value. */

@@ -21,17 +21,18 @@ import {
 } from './observed-events.ts'
 import { isHarness } from './host-names.ts'
 import { isLoggedError } from '../../src/base/text/log-message.ts'
+import { operationsIn } from '../chain/operations.ts'
 import { partitionList, partitionNameOf } from '../trace/words/phrases.ts'
 import type { DependencyFailure } from '../../src/simulator/api/observations/dependency.ts'
 import type { EventCode } from '../trace/timeline/event-codes.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
+import { earlyDisconnects, fetchControlCalls, isNeverResumed } from './service/client-calls.ts'
 import { FEW_FAULTS } from './fault-steps.ts'
 
 /** These events are steps in the words of the timeline. */
 const ALWAYS: ReadonlySet<EventCode> = new Set([
   'service-begins-at-end',
-  'service-controls-fetch',
   'service-records-dropped',
   'service-records-resent',
   'service-send-threw',
@@ -100,6 +101,7 @@ export function processActions(told: ReadonlySet<number>, values: readonly strin
     ...own,
     ...ofFinding,
     ...callActions(told, start, run),
+    ...controlActions(run),
     ...errorActions(values, run),
     ...groupActions(start, run),
   ]
@@ -205,6 +207,15 @@ function callActions(told: ReadonlySet<number>, start: number, { timeline, trace
   return [...actions, ...failedPolls]
 }
 
+/** Describes the calls of pause(), resume(), seek() and disconnect(). */
+function controlActions(run: UserRun): Action[] {
+  const controls = fetchControlCalls(run).map(call => {
+    const rest = isNeverResumed(call, run) ? ', and no `resume` follows' : ''
+    return actionAt({ code: 'consumer-controlled' }, `${run.nameOf(call.event.host)} ${call.event.text}${rest}`, call)
+  })
+  return [...controls, ...earlyDisconnects(run).map(({ index }) => eventAction(index, run, 'consumer-controlled'))]
+}
+
 /** Describes thrown errors, and the lines that are logged as errors, directly after one, or about the finding's input. */
 function errorActions(values: readonly string[], run: UserRun): Action[] {
   const { timeline, trace } = run
@@ -213,6 +224,10 @@ function errorActions(values: readonly string[], run: UserRun): Action[] {
   for (const one of effectsOf(run))
     if (isRequest(one) && one.error !== undefined && one.ended !== undefined)
       failed.set(instantOf(timeline.events[one.ended]!), one.error)
+  // The step that ends an operation has its error.
+  const outcomes = new Map(
+    operationsIn(run).flatMap(({ end, completed }) => (end ? [[instantOf(end.event), String(completed?.error)]] : [])),
+  )
   const thrown = observedEvents('service-threw', 'note', timeline, trace)
   const thrownAt = groupBy(thrown, ({ event }) => instantOf(event))
   const bare = (error: string): string => error.replace(/^\w+: /, '')
@@ -223,10 +238,11 @@ function errorActions(values: readonly string[], run: UserRun): Action[] {
   })
   const exceptions = thrown.map(({ index, event, data }): Action => {
     const isShown = failed.get(instantOf(event))?.includes(bare(data.error)) === true
+    const isOutcome = outcomes.get(instantOf(event))?.includes(bare(data.error)) === true
     return withKey({
       ...eventAction(index, run, 'logged'),
       isTrouble: true,
-      isRoutine: isShown && data.caughtBy === undefined,
+      isRoutine: isOutcome || (isShown && data.caughtBy === undefined),
     })
   })
   const ids = values.filter(value => idsIn(value).length > 0)

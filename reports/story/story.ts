@@ -52,6 +52,7 @@ export type StoryFact =
         | 'cause'
         | 'client-call'
         | 'commit-requested'
+        | 'consumer-controlled'
         | 'deploy'
         | 'first-violation'
         | 'invoked'
@@ -103,7 +104,7 @@ export type StoryStep = StoryFact & {
   readonly staysWithNext?: true
   /** Marks the step that makes the failure inevitable. Every story has one, unless none of its steps has a time. */
   readonly isDecisive?: true
-  /** In the story of a user's code, marks a step from which the finding follows. The others are its context. */
+  /** In the story of a user's code, marks a step that concerns the finding, or a fault that it needs. */
   readonly isOnChain?: true
 }
 

@@ -1,13 +1,13 @@
 /**
  * Builds the story of a user's code, be it a service, a module or the scripts of a workload. The story has all that the
- * code did, with the results, and the faults. It marks the steps from which the finding follows, and folds repeats. Only
- * a story that is still too long is a selection.
+ * code did, with the results, and the faults. It marks the steps that concern the finding, and the faults that a run has
+ * shown to be needed.
  */
 import { LATE_US } from '../chain/effects.ts'
 import { actionOf, eventAction, type Action, type UserRun } from './action.ts'
 import { exchangeActions, joinedToInvocation, operationActions } from './operation-actions.ts'
 import { faultBegunIn } from '../trace/timeline/event-codes.ts'
-import { findingEvents, missingSteps, referenceNote } from './finding-events.ts'
+import { findingEvents, type LateRead, missingSteps, referenceNote } from './finding-events.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { processActions } from './process-actions.ts'
 import { recordActions } from './record-actions.ts'
@@ -15,21 +15,16 @@ import { requestActions } from './request-actions.ts'
 import { sentStorySteps } from './input-steps.ts'
 import { untimedStep, withoutRepeats, type StoryStep } from './story.ts'
 import type { FindingQuestion } from '../chain/chain.ts'
-import { FEW_FAULTS } from './fault-steps.ts'
+import { FEW_FAULTS, isFaultStep, isNeededFault } from './fault-steps.ts'
+import { Rank, type RankedAction, shortened } from './shorten-story.ts'
 
-/** A story with more steps than this is a selection. */
-export const MAX_STORY_STEPS = 25
-/** A selection is filled up to this length with the steps that are nearest to the marked ones. */
-const FILLED_STEPS = 16
-/** If a story is too long, the actions with the highest rank stay. */
-const Rank = { Context: 0, Trouble: 1, Marked: 2, Required: 3 } as const
-
-/** With these steps, work passes from one process to another. They rank as high as errors. */
-const HANDOVER_CODES: ReadonlySet<StoryStep['code']> = new Set(['assigned', 'deploy', 'producer-initialized'])
-
-interface RankedAction extends Action {
-  readonly rank: number
-}
+/** With these steps, work passes to another process, or a consumer stops or moves. They rank as high as errors. */
+const HANDOVER_CODES: ReadonlySet<StoryStep['code']> = new Set([
+  'assigned',
+  'deploy',
+  'producer-initialized',
+  'consumer-controlled',
+])
 
 export function userStory(question: FindingQuestion | undefined, run: UserRun): StoryStep[] {
   const { timeline, finding, causes = [] } = run
@@ -52,33 +47,32 @@ export function userStory(question: FindingQuestion | undefined, run: UserRun): 
   const ranked = all.map((action): RankedAction => {
     const { events, step, isTrouble = false, isRoutine = false } = action
     if (step.isOnChain || events.some(index => required.has(index))) return { ...action, rank: Rank.Required }
+    if (events.some(index => marked.has(index))) return { ...action, rank: Rank.Own }
+    if (isRoutine) return { ...action, rank: Rank.Context }
     // Any error may be what keeps a service from making progress.
-    const isMarked =
-      events.some(index => marked.has(index)) || (isStall && question === undefined && isTrouble && !isRoutine)
-    return {
-      ...action,
-      rank: isMarked
-        ? Rank.Marked
-        : (isTrouble || HANDOVER_CODES.has(step.code)) && !isRoutine
-          ? Rank.Trouble
-          : Rank.Context,
-    }
+    if (isStall && question === undefined && isTrouble) return { ...action, rank: Rank.Related }
+    return { ...action, rank: isTrouble || HANDOVER_CODES.has(step.code) ? Rank.Trouble : Rank.Context }
   })
-  // What follows a wrong result cannot have led to it.
+  // What follows a wrong result cannot have led to it, except for a step that should have come before.
+  const late = found.late ?? []
   const end =
     question === undefined || isStall
       ? Infinity
-      : found.events.reduce((last, index) => Math.max(last, index), found.decisive ?? Infinity)
-  const kept = withFaults(ranked, run).filter(
-    ({ rank, isRoutine, at }) => rank >= Rank.Marked || (!isRoutine && at <= end),
-  )
-  const whole = folded(joined(kept, run), run)
-  const shown = whole.length <= MAX_STORY_STEPS ? whole : selected(whole)
+      : Math.max(
+          found.decisive ?? Infinity,
+          found.events.reduce((last, index) => Math.max(last, index), 0),
+        )
+  const kept = withFaults(ranked, run)
+    .map(action => withLateRead(action, late))
+    .filter(({ rank, isRoutine, at }) => rank >= Rank.Related || (!isRoutine && at <= end))
+  const { shown, omitted } = shortened(joined(kept, run), run)
 
   const chosen = decisiveAmong(shown, decisive)
   const steps = shown.map((action): StoryStep => {
     const { isDecisive: _, isOnChain: __, ...step } = action.step
-    const isOnChain = action.rank >= Rank.Marked || action === chosen
+    const isOnChain = isFaultStep(step, timeline)
+      ? isNeededFault(step, run)
+      : action.rank >= Rank.Related || action === chosen
     return {
       ...step,
       text: step.text + referenceNote(step.event, run),
@@ -87,9 +81,14 @@ export function userStory(question: FindingQuestion | undefined, run: UserRun): 
       ...(action === chosen && { isDecisive: true }),
     }
   })
-  const omitted = whole.length - shown.length
   const rest = omitted === 0 ? [] : [untimedStep({ code: 'left-out' }, `${omitted} more steps are left out.`)]
   return [...steps, ...rest]
+}
+
+function withLateRead(action: RankedAction, late: readonly LateRead[]): RankedAction {
+  const read = late.find(({ index }) => action.events.includes(index))
+  if (read === undefined) return action
+  return { ...action, rank: Rank.Required, step: { ...action.step, text: `${action.step.text} ${read.text}` } }
 }
 
 function actionsOf(question: FindingQuestion | undefined, values: readonly string[], run: UserRun): Action[] {
@@ -118,13 +117,13 @@ function actionsOf(question: FindingQuestion | undefined, values: readonly strin
 }
 
 /**
- * Marks the faults that the failure needs. Of a plan that is not shrunk, those count that hit a process, or a server
- * for which it was waiting, between its marked steps. So do the end of such a process, the error on which it acts,
- * and the new epoch with which it sends.
+ * Ranks the faults. Of a plan that is not shrunk, those count that hit a process, or a server for which it was waiting,
+ * between its marked steps. So do the end of such a process, the error on which it acts, the rebalance after which it
+ * reads, and the new epoch with which it sends.
  */
 function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: UserRun): RankedAction[] {
   const { events } = timeline
-  const marked = actions.filter(({ rank, at }) => rank >= Rank.Marked && events[at] !== undefined)
+  const marked = actions.filter(({ rank, at }) => rank >= Rank.Related && events[at] !== undefined)
   const byHost = groupBy(marked, ({ at }) => events[at]!.host)
   const lastAt = marked.at(-1)?.at ?? -1
   const isFault = ({ at, isRoutine }: Action): boolean =>
@@ -148,6 +147,8 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
     const host = events[at]?.host ?? ''
     const next = byHost.get(host)?.find(one => one.at > at)
     if (code === 'process-ended') return isBetween(host, at) || hasJustActed(host, at)
+    if (code === 'assigned')
+      return next?.step.code === 'polled' && marked.some(one => one.at < at && one.step.code === 'polled')
     if (code === 'logged') return isTrouble === true && next?.step.time === time
     if (code !== 'producer-initialized' || next?.step.code !== 'written' || !isBetween(host, at)) return false
     return !actions.some(
@@ -158,9 +159,9 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
     const { at, rank } = action
     if (isFault(action))
       return needsAll || hasHit(at)
-        ? { ...action, rank: Math.max(rank, needsAll ? Rank.Required : Rank.Marked) }
+        ? { ...action, rank: Math.max(rank, needsAll ? Rank.Required : Rank.Related) }
         : action
-    return !action.isRoutine && hasLedOn(action) ? { ...action, rank: Math.max(rank, Rank.Marked) } : action
+    return !action.isRoutine && hasLedOn(action) ? { ...action, rank: Math.max(rank, Rank.Related) } : action
   })
 }
 
@@ -182,52 +183,10 @@ function joined(actions: readonly RankedAction[], run: UserRun): RankedAction[] 
   return all
 }
 
-/** Of an action that recurs more than once, only the first and the last time stay, and those that prove a cause. */
-function folded(actions: readonly RankedAction[], { timeline }: UserRun): RankedAction[] {
-  const keyOf = ({ key, step }: Action): string => `${key ?? step.text} ${step.source}`
-  const repeats = groupBy(actions, keyOf)
-  return actions.flatMap(action => {
-    const same = repeats.get(keyOf(action))!
-    if (same.length <= 2 || action === same[0] || timeline.events[action.at]?.kind === 'fault') return action
-    const isLast = action === same.at(-1)
-    if (!isLast) return action.rank === Rank.Required ? action : []
-    const step = { ...action.step, text: `${action.step.text.replace(/\.$/, '')} (${same.length} times in all).` }
-    return {
-      ...action,
-      step,
-      rank: same.slice(1).some(({ rank }) => rank >= Rank.Marked) ? Math.max(action.rank, Rank.Marked) : action.rank,
-    }
-  })
-}
-
-/** Keeps the marked actions, or the last of them if they are too many, and adds errors and other actions near them. */
-function selected(actions: readonly RankedAction[]): RankedAction[] {
-  const marked = actions.flatMap(({ rank, step }, position) =>
-    rank >= Rank.Marked && step.time !== null ? position : [],
-  )
-  const required = actions.flatMap(({ rank }, position) => (rank === Rank.Required ? position : []))
-  const distanceOf = (position: number): number =>
-    marked.length === 0
-      ? actions.length - position
-      : marked.reduce((least, one) => Math.min(least, Math.abs(one - position)), Infinity)
-  const order = actions
-    .map(({ rank }, position) => ({ position, rank, distance: distanceOf(position) }))
-    // An error far from all marked steps is about other input.
-    .map(one =>
-      one.rank === Rank.Trouble && marked.length > 0 && one.distance > FILLED_STEPS
-        ? { ...one, rank: Rank.Context }
-        : one,
-    )
-    .sort((a, b) => b.rank - a.rank || a.distance - b.distance || b.position - a.position)
-  const room = Math.max(required.length, Math.min(MAX_STORY_STEPS - 1, Math.max(FILLED_STEPS, marked.length)))
-  const kept = new Set(order.slice(0, room).map(({ position }) => position))
-  return actions.filter((_, position) => kept.has(position))
-}
-
 /** Without a cause or a wrong result, the last marked step that changes something is taken to be decisive. */
 function decisiveAmong(actions: readonly RankedAction[], event: number | undefined): RankedAction | undefined {
   const timed = actions.filter(({ step }) => step.time !== null)
-  const marked = timed.filter(({ rank }) => rank >= Rank.Marked)
+  const marked = timed.filter(({ rank }) => rank >= Rank.Related)
   return (
     timed.find(({ step }) => step.isDecisive) ??
     timed.find(({ step }) => step.event === event) ??

@@ -27,7 +27,7 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
   const steps = verdict.whatHappened
   const word = wordOf(verdict)
   const faults = faultList(model).length
-  const tellsFaults = faults > 0 && steps.filter(({ text }) => text.startsWith('Fault: ')).length >= faults
+  const tellsFaults = faults > 0 && steps.filter(isFault).length >= faults
   // A cause with a fix usually replaces the "why" line. That line stays for a user's own check, whose reason no cause
   // repeats, for a run without faults, where it may reveal a mistake in the service's definition, and for copies that
   // differ, because it names their fields.
@@ -59,7 +59,9 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
 
 const storyLines = (steps: readonly ReportStep[]): string[] => [
   ...steps.map((step, index) => `${isMarked(step, steps) ? '>' : ' '} ${index + 1}. ${withLine(step)}`),
-  ...(steps.some(step => isMarked(step, steps)) ? ['  The finding follows from the steps with a ">".'] : []),
+  ...(steps.some(step => isMarked(step, steps))
+    ? ['  A ">" marks what concerns the finding, and a fault only if it was shown to be needed.']
+    : []),
 ]
 
 /** The story of the risk in a valid run, with its cause. */
@@ -68,9 +70,13 @@ export function riskStoryLines(model: ReportModel): string[] {
   return [...storyLines(verdict.whatHappened), ...causeLines(verdict.causes, false)].map(plainText)
 }
 
-/** A mark says nothing if every step has it. */
-const isMarked = ({ isOnChain }: ReportStep, steps: readonly ReportStep[]): boolean =>
-  isOnChain === true && steps.some(step => step.isOnChain !== true)
+const isFault = ({ text }: ReportStep): boolean => text.startsWith('Fault: ')
+
+/** A mark says nothing if every step has it, or if only the faults lack it and none of them was tested. */
+function isMarked({ isOnChain }: ReportStep, steps: readonly ReportStep[]): boolean {
+  const marksFaults = steps.some(step => isFault(step) && step.isOnChain)
+  return isOnChain === true && steps.some(step => !step.isOnChain && (marksFaults || !isFault(step)))
+}
 
 /** Returns both the short and the verbose text, for a failure that another thread or process may print. */
 export const digestTexts = (model: ReportModel, report: string | null) => ({

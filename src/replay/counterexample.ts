@@ -97,7 +97,7 @@ function ofFailedEntity(all: readonly InputOperation[], input: WorkloadInput, fi
   const { id, later, overtaken } = builtInEvidence(finding)
   const ids = [id, later?.id, overtaken?.id, ...(stateEvidenceOf(finding)?.writers ?? []).map(writer => writer.id)]
   const entityOf = (one: InputOperation): unknown =>
-    (one.f === 'send' ? input.keyOf?.(one) : undefined) ?? one.input?.entity?.key ?? one
+    one.input?.entity?.key ?? (one.f === 'send' ? input.keyOf?.(one) : undefined) ?? one
   const named = all.filter(one => ids.includes(firstId + one.id))
   const entities = named.map(entityOf)
   const isOwn = (entity: unknown): boolean => entities.some(other => isDeepStrictEqual(entity, other))

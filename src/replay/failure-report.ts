@@ -43,6 +43,7 @@ import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { userCodeOf } from './user-code.ts'
 import { counterexampleOf } from './counterexample.ts'
 import { explain } from '../trial/explain/explain-finding.ts'
+import { withLastFaultTested } from '../trial/explain/last-fault.ts'
 import { seenRuns } from '../trial/explain/seen-run.ts'
 import type { TracedContinuation, TracedReference } from '../trial/running-trial.ts'
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
@@ -208,8 +209,10 @@ export async function traceRun(
   }
   tell(result)
   const references = request.references ?? made
-  return withControls(plan, workload, control =>
-    describeRun({ ...request, references, control, continued, writes }, workload, result, trace),
+  const failed = { plan, workload, result, finding: findingOf(request, result) }
+  const remaining = await withLastFaultTested(request.remaining ?? [], failed)
+  return withControls(failed, workload, control =>
+    describeRun({ ...request, remaining, references, control, continued, writes }, workload, result, trace),
   )
 }
 
@@ -230,7 +233,7 @@ export function describeRun(
   const checked = { findings: result.findings, history }
   const userCode = asUserWorkload(workload)?.userCode
   const varied = inVariant(workload, plan.variant)
-  const ofStory = { ...seen, ...checked, isShipped: isShipped(workload), isMinimal: isMinimal(request) }
+  const ofStory = { ...seen, ...checked, isShipped: isShipped(workload), ...faultsOf(request) }
   const { program, sideBySide, causes = [], story, warnings: untold = [] } = toldRun(subject, seen, ofStory, varied)
   const notes = shownNotes(result)
   const size = sizeOf(plan, result.virtualUs)
@@ -285,8 +288,10 @@ function reproduceSection({ plan, token, file, origin }: ReportRequest, home: Ho
   }
 }
 
-const isMinimal = ({ remaining = [], cutShort, origin, repeated }: ReportRequest): boolean =>
-  (remaining.length > 0 && cutShort !== true) || origin?.options.scenario !== undefined || repeated !== undefined
+const faultsOf = ({ remaining = [], cutShort, origin, repeated }: ReportRequest) => ({
+  isMinimal: (remaining.length > 0 && !cutShort) || origin?.options.scenario !== undefined || repeated !== undefined,
+  needed: remaining.flatMap(({ element, without }) => (without === 'passes' ? element : [])),
+})
 
 const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRun, 'model'>): ReportModel => ({
   ...model,

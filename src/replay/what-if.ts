@@ -14,6 +14,7 @@ import type { Timeline, TimelineEvent } from '../../reports/trace/timeline/timel
 import { runAttributed } from '../trial/attribution/attribute-findings.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import { DRAIN_HOST } from '../backend/reserved-hosts.ts'
+import { controlSettings } from '../trial/explain/cause-controls.ts'
 import { sameReason } from '../trial/same-failure.ts'
 import { firstBad, type TrialResult } from '../trial/trial-result.ts'
 import type { TracedRun } from './failure-report.ts'
@@ -78,6 +79,7 @@ async function runWithout(
     result = await runAttributed(planWithout, workload, {
       trace,
       coverage: false,
+      given: controlSettings(failing),
       onRun,
       ...(checkers === undefined ? {} : { checkers }),
     })

@@ -18,7 +18,8 @@ export interface FinishedRun<T extends RunTypes = RunTypes> {
 export function recordRun(trial: RunningTrial, cluster: CheckedCluster | undefined): RunRecord {
   const { plan, workload, recorder, facts, runState, simulation, guarantees } = trial
   rejectDatabaseCrash(simulation.crashes, asService(workload)?.database)
-  const mustRecover = plan.checksRecovery && (hadFaults(trial) || plan.conditions !== undefined)
+  const mustRecover =
+    plan.checksRecovery && (hadFaults(trial) || plan.conditions !== undefined || runState.given.testsRecovery)
   const { operations, topics, rootKey } = plan
   const ended: RunRecord = {
     // The history of a built-in workload is long, and is only decoded if somebody reads it.

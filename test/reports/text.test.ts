@@ -186,9 +186,10 @@ describe('JUnit XML', () => {
   })
 })
 
-it('marks the steps from which the finding follows, unless it follows from all', () => {
+it('marks the steps that concern the finding, unless all do', () => {
   const linesOf = (...whatHappened: { text: string; isOnChain?: true }[]) =>
     terminalDigest({ ...model(), verdict: { ...model().verdict, whatHappened } }, 'a.html').match(/^.*\. x$/gm)
   expect(linesOf({ text: 'x' }, { text: 'x', isOnChain: true })).toEqual(['  1. x', '> 2. x'])
   expect(linesOf({ text: 'x', isOnChain: true })).toEqual(['  1. x'])
+  expect(linesOf({ text: 'Fault: y' }, { text: 'x', isOnChain: true })).toEqual(['  2. x'])
 })

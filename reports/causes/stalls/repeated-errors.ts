@@ -69,7 +69,7 @@ function errorsAt(
   if (same.length < 2 && !hasStopped) return []
 
   const claimAt = (code: CauseCode, at: Failure, setback?: Setback): FoundCause => {
-    const does = `${at.how} ${at.error}`
+    const does = `${at.verb} ${at.error}`
     const times = same.length === 1 ? '' : ` (${same.length} times)`
     const then = hasStopped
       ? 'Its consumer stops, and the process goes on without it'

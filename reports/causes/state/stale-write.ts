@@ -10,6 +10,9 @@ import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '..
 import { claim } from '../proofs.ts'
 import type { Detector, DetectorContext } from '../detector.ts'
 
+/** Offsets order the records of a row only if a common key keeps them in one partition. */
+const FIX_WITH_KEY = 'Store a version or the offset in the row, and update it only `WHERE` the stored one is lower.'
+
 export const staleWrite: Detector = context => {
   const { finding, nameOf } = context
   const state = stateEvidenceOf(finding)
@@ -50,7 +53,11 @@ export const staleWrite: Detector = context => {
   const ids = { id: Number(own.input.id), laterId: Number(other.input.id) }
   const cause = causeOf('stale-write', text, { ...ids, partition, offset, place: state.place }, stale.event)
   const reads = [own, ...stale.deliveries, ...newer.deliveries].map(({ start }) => start)
-  return [claim(cause, stale, newer, ...reads)]
+  const [key, otherKey] = [own, other].map(
+    ({ input }) => context.inputs?.find(({ id }) => String(id) === input.id)?.key,
+  )
+  const fix = key !== undefined && key === otherKey ? { fix: FIX_WITH_KEY } : {}
+  return [claim({ ...cause, ...fix }, stale, newer, ...reads)]
 }
 
 /** A database executes the statements of one connection in order, also if they are committed together. */

@@ -8,7 +8,8 @@ import { lateStartOf } from '../../chain/positions.ts'
 import { isAddedByTrial, isAt, operationOf, suiteQuestion } from '../../chain/suite-question.ts'
 import { isDirect, type Trail } from '../../chain/trails.ts'
 import { attemptText } from '../../story/service/attempts.ts'
-import type { AskControl } from '../controls.ts'
+import type { AskControl, ObservedControl } from '../controls.ts'
+import { passesWith } from '../harmless-damage.ts'
 import { isHarmSeen } from '../seen-harm.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
 import { readTooEarly, sameRead, staleCopy } from './read-shapes.ts'
@@ -47,9 +48,7 @@ const SHAPES: readonly Shape[] = [
 const FEW_OPERATIONS = 6
 
 export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
-  const found = question.isStall
-    ? causeOfStall(question, run)
-    : (confirmedSuspicion(question, run) ?? onlyHarm(question, run))
+  const found = question.isStall ? causeOfStall(question, run) : testedSuspicion(question, run)
   if (found === undefined) return []
   return [{ cause: found.cause, proof: [found.decisive], trails: found.trails }]
 }
@@ -70,6 +69,20 @@ export function causesAmong(isChosen: (code: CauseCode) => boolean, run: Run, ex
     isGoneAfter(earlier, question, run) === false &&
     isGoneAfter([...earlier, ...shown.flatMap(({ corrections }) => corrections)], question, run) === true
   return isExplained ? [...new Set(shown.map(({ cause }) => cause.code))] : []
+}
+
+function testedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {
+  const found = confirmedSuspicion(question, run) ?? onlyHarm(question, run)
+  const harmed = found?.harmed
+  if (harmed === undefined || run.finding.historyChecker?.isBuiltIn === true) return found
+  const hasHarm = (observed: ObservedControl): boolean => {
+    const other = { ...run, ...observed }
+    const { trails = [] } = suiteQuestion(other) ?? {}
+    return [...SHAPES, halfDone]
+      .flatMap(shape => shape({ trails, named: [], readers: [], writers: trails, isStall: false }, other))
+      .some(one => one.cause.code === found!.cause.code && one.harmed?.shape === harmed.shape)
+  }
+  return passesWith(hasHarm, run.control) ? undefined : found
 }
 
 function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {

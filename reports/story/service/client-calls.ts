@@ -1,13 +1,39 @@
 /** Lists the calls with which a service controls its consumer, and the commits that brokers have confirmed. */
 import { partitionName } from '../../../src/base/names/partition-name.ts'
+import { attemptsIn } from './attempts.ts'
 import type { ServiceRun } from './service-run.ts'
-import { type TracedEvent, observedEvents } from '../observed-events.ts'
+import { type TracedEvent, isSameProcess, observedEvents } from '../observed-events.ts'
 
 type FetchCall = TracedEvent<'service-controls-fetch'>
 
 /** Returns the service's calls of pause(), resume() and seek(). */
 export const fetchControlCalls = ({ timeline, trace }: ServiceRun): readonly FetchCall[] =>
   observedEvents('service-controls-fetch', 'call', timeline, trace)
+
+/** A client that is told to stop may take this long, and get errors meanwhile. */
+export const SHUTDOWN_US = 20_000_000
+
+/** Returns the calls of disconnect() after which a process has gone on: it made a request, or did not end. */
+export function earlyDisconnects({ timeline, trace }: ServiceRun): TracedEvent<'service-disconnects'>[] {
+  const stops = observedEvents('process-stopped', 'stopped', timeline, trace)
+  const requests = attemptsIn(timeline, trace)
+  return observedEvents('service-disconnects', 'call', timeline, trace).filter(
+    call =>
+      (stops.find(stop => isSameProcess(stop, call))?.event.time ?? timeline.end) - call.event.time >= SHUTDOWN_US ||
+      requests.some(one => one.index > call.index && isSameProcess(one, call)),
+  )
+}
+
+/** Whether this is a pause of which the process resumes no partition afterwards. */
+export function isNeverResumed(pause: FetchCall, run: ServiceRun): boolean {
+  const isResume = ({ data: { call, groupId, topic }, ...other }: FetchCall): boolean =>
+    call === 'resume' &&
+    other.index > pause.index &&
+    isSameProcess(other, pause) &&
+    groupId === pause.data.groupId &&
+    topic === pause.data.topic
+  return pause.data.call === 'pause' && !fetchControlCalls(run).some(isResume)
+}
 
 /**
  * Returns whether the call affects a partition such as `orders-0`. A call without partitions affects its whole topic.

@@ -21,6 +21,9 @@ const LONGEST_LINE = 160
 /** The message in a line of a service's log, without the stack that follows an error. */
 export const loggedMessage = (line: string): string => shownWithin(messageOf(line.split('\n', 1)[0]!), LONGEST_LINE)
 
+/** The trace shows that the stack of an error was read, and code may do that to log an error that it never throws. */
+export const errorVerb = (hasLeftCode: boolean): string => (hasLeftCode ? 'throws' : 'has the error')
+
 export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   'service-wrote': ({ line }) => {
     const text = loggedMessage(line)
@@ -33,11 +36,11 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: `${use} a file`,
     about: [],
   }),
-  'service-threw': ({ error }) => ({
+  'service-threw': ({ error, caughtBy }) => ({
     kind: 'note',
     weight: 1,
-    text: `throws ${shownWithin(error, LONGEST_LINE)}`,
-    label: label(error, 'throws'),
+    text: `${errorVerb(caughtBy !== undefined)} ${shownWithin(error, LONGEST_LINE)}`,
+    label: label(error, 'error'),
   }),
   'service-got-records': ({ partition, lastOffset }) => unlisted(() => `has ${partition} up to offset ${lastOffset}`),
   'service-names-client': ({ name, version }) => ({
@@ -60,6 +63,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     const text = event.call === 'seek' ? `seeks to offset ${event.offset} of ${target}` : `${call}s ${target}`
     return { kind: 'call', weight: 1, text, label: `${call}s`, about: [] }
   },
+  'service-disconnects': ({ groupId }) => ({
+    kind: 'call',
+    weight: 1,
+    text: `disconnects its consumer of group ${shown(groupId)}`,
+    label: 'disconnects',
+    about: [],
+  }),
   'service-joins': ({ groupId, sessionTimeoutMs }) => ({
     kind: 'call',
     weight: 1,

@@ -168,6 +168,8 @@ export interface Surroundings {
   route(name: string, port: number): Address | undefined
   /** Is called when the service pauses, resumes or moves a consumer, if the runtime can see that. */
   controlsFetch?(control: FetchControl): void
+  /** Is called when the service disconnects a consumer, if the runtime can see that. */
+  disconnects?(groupId: string): void
   /** Is called with the line that creates a consumer, subscribes it or commits, if the runtime can see that. */
   callsConsumer?(call: ConsumerCall, name: string, line: CodeLine | undefined): void
   /** Is called when the service creates an HTTP request. `path` includes the query. */

@@ -73,7 +73,7 @@ async function sortFindings(observed: RunWithTrace, workload: Workload, entries:
   // This loop also gets the findings that it appends.
   for (const finding of findings) {
     if (!isFailure(finding) || isCut(finding, result) || !entries.some(one => one.anomaly === finding.anomaly)) continue
-    const met = await withControls(plan, workload, control =>
+    const met = await withControls({ plan, result }, workload, control =>
       entriesFor(finding, seenFor(finding, control), varied, { entries, excused }),
     )
     if (met === undefined) continue
@@ -136,7 +136,7 @@ export async function evidenceOfFailures(
   const seenFor = seenRuns(observed, workload)
   const varied = inVariant(workload, plan.variant)
   const failures = result.findings.filter(one => isFailure(one) && !isCut(one, result))
-  return withControls(plan, workload, control =>
+  return withControls({ plan, result }, workload, control =>
     failures.flatMap(finding => evidenceIn(finding, seenFor(finding, control), varied)),
   )
 }

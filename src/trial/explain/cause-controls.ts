@@ -10,6 +10,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { inputGroups, isInputOperation } from '../../config/input.ts'
+import type { PlanOperation } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import { applyConditions } from '../../plan/conditions/apply-conditions.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -17,8 +18,10 @@ import type { RecordedWrite } from '../../../reports/story/service/recorded-writ
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import { runTrial } from '../run-plan.ts'
 import { baselinePlan } from '../users/control-runs.ts'
+import type { TrialResult } from '../trial-result.ts'
+import type { RunSettings } from '../../../workloads/run-state.ts'
 import { sentInputs } from './sent-inputs.ts'
-import { logOf } from './explain-finding.ts'
+import { logOf, observedRun } from './explain-finding.ts'
 import { asService, asUserWorkload } from '../../../workloads/kinds.ts'
 
 /** Each stuck partition may ask for its own runs. */
@@ -32,8 +35,22 @@ const START_US = 15_000_000
 /** A restart comes this long before the end of the faults, so that none of them hits the new processes. */
 const RESTART_US = 2_000
 
+export interface FinishedRun {
+  readonly plan: Plan
+  readonly result: TrialResult
+}
+
+/** A trial adds operations after its faults. A control run must have them too, even if it has no fault left. */
+export const controlSettings = ({ plan, result }: FinishedRun): RunSettings =>
+  result.faults.length + result.choicesFired.length > 0 || plan.conditions !== undefined ? { testsRecovery: true } : {}
+
 /** Detectors are synchronous. So `describe` collects their questions, and runs again until they have no new ones. */
-export async function withControls<T>(plan: Plan, workload: Workload, describe: (ask: AskControl) => T): Promise<T> {
+export async function withControls<T>(
+  trial: FinishedRun,
+  workload: Workload,
+  describe: (ask: AskControl) => T,
+): Promise<T> {
+  const { plan } = trial
   const runs = new Map<string, ControlRun | undefined>()
   for (;;) {
     const asked: Control[] = []
@@ -44,11 +61,12 @@ export async function withControls<T>(plan: Plan, workload: Workload, describe: 
     const next = asked.find(control => !runs.has(JSON.stringify(control)))
     // A recording holds the requests of real clients, which cannot react to a change.
     if (next === undefined || runs.size === MAX_RUNS || plan.served !== undefined) return described
-    runs.set(JSON.stringify(next), await runControl(next, plan, workload))
+    runs.set(JSON.stringify(next), await runControl(next, trial, workload))
   }
 }
 
-async function runControl(control: Control, original: Plan, workload: Workload): Promise<ControlRun | undefined> {
+async function runControl(control: Control, trial: FinishedRun, workload: Workload): Promise<ControlRun | undefined> {
+  const original = trial.plan
   const isBaseline = control.kind === 'other-records'
   const varied = isBaseline ? workload : inVariant(workload, original.variant)
   const plan = isBaseline
@@ -64,12 +82,15 @@ async function runControl(control: Control, original: Plan, workload: Workload):
     let writes: readonly RecordedWrite[] = []
     const { history, findings, verdict } = await runTrial(plan, workload, {
       trace,
+      ...(!isBaseline && { given: controlSettings(trial) }),
       onWrites: all => void (writes = all),
     })
+    const run = { plan, history, trace, writes }
     return {
+      ...(control.kind === 'later-operations' && { observed: observedRun(run, varied) }),
       hasCommitted: hasCommitted(trace),
       subscribed: subscribedTopics(trace),
-      attempts: logOf({ plan, history, trace, writes }, varied).attempts,
+      attempts: logOf(run, varied).attempts,
       inputs: sentInputs(plan, varied, history),
       isValid: verdict === 'valid',
       hasStalled: findings.some(({ anomaly }) => anomaly === 'no-progress'),
@@ -103,6 +124,12 @@ function controlPlan(
       return { id: firstFault + nth, when: { at }, action }
     })
     return { ...plan, faults: [...faults, ...kills] }
+  }
+  if (control.kind === 'later-operations') {
+    const [, ...later] = operations.filter(isInputOperation).sort((a, b) => a.at - b.at)
+    const moved = new Set<PlanOperation>(control.which === 'after-first' ? later : [])
+    const delayed = operations.map(one => (moved.has(one) ? { ...one, at: one.at + QUIET_US } : one))
+    return { ...plan, operations: delayed, timing: { ...timing, chaosUs: timing.chaosUs + QUIET_US } }
   }
   if (control.kind === 'spread-input') {
     const inputs = operations.filter(isInputOperation).sort((a, b) => a.at - b.at)

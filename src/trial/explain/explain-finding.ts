@@ -1,7 +1,7 @@
 /** Finds the program at fault, the first difference from the reference run, and the cause of a finding. */
 import type { Finding } from '../../../checkers/contract.ts'
 import { chainCauses } from '../../../reports/causes/suites/chain-causes.ts'
-import type { AskControl } from '../../../reports/causes/controls.ts'
+import type { AskControl, ObservedControl } from '../../../reports/causes/controls.ts'
 import { findCauses } from '../../../reports/causes/find-causes.ts'
 import { programAtFault } from '../../../reports/causes/program-at-fault.ts'
 import { suiteQuestion } from '../../../reports/chain/suite-question.ts'
@@ -49,10 +49,11 @@ export function explain(finding: Finding, { references = [], ...seen }: SeenRun,
   return { program, told, causes, difference, sideBySide: difference && sideBySide(difference, run.nameOf) }
 }
 
-export function logOf({ plan, history, trace, writes }: TracedReference, workload: Workload): ServiceLog {
+export function observedRun({ plan, history, trace, writes }: TracedReference, workload: Workload): ObservedControl {
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
-  return attemptLog(
-    { timeline, trace, writes, programs: programsOf(plan), inputs: sentInputs(plan, workload, history) },
-    { isSerial: true },
-  )
+  const inputs = sentInputs(plan, workload, history)
+  return { plan, history, timeline, trace, writes, programs: programsOf(plan), inputs }
 }
+
+export const logOf = (run: TracedReference, workload: Workload): ServiceLog =>
+  attemptLog(observedRun(run, workload), { isSerial: true })

@@ -2,6 +2,7 @@
 import { idsByOffset } from '../../../reports/page/record-ids.ts'
 import type { SentInput } from '../../../reports/story/input-steps.ts'
 import type { Workload } from '../../../workloads/contract.ts'
+import { showData } from '../../../workloads/user/input/stored-data.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { isInputOperation } from '../../config/input.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
@@ -30,6 +31,8 @@ export function sentInputs({ operations }: Plan, workload: Workload, history: Hi
     const text = masked(input.describe(operation))
     const record = places.get(operation.id)
     const sent = { id, isRequest: f === 'request', text, host: node, time, operation: index, record: record ?? null }
-    return [operation.f === 'send' && operation.broken ? { ...sent, isBroken: true } : sent]
+    if (operation.f !== 'send') return [sent]
+    const key = input.keyOf?.(operation) ?? null
+    return [{ ...sent, ...(key !== null && { key: showData(key) }), ...(operation.broken && { isBroken: true }) }]
   })
 }

@@ -2,6 +2,7 @@
 import type { RecordedWrite } from '../../../reports/story/service/recorded-writes.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { RunRecord } from '../../../workloads/run-record.ts'
+import { withoutRecorded } from '../../../workloads/user/scripts/run-checkers.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { sinkName } from '../../base/names/sink-name.ts'
 import { isService } from '../../config/workload-kind.ts'
@@ -56,7 +57,8 @@ const withSink = (write: RowWrite): SinkWrite => ({
 
 /** The verdict attributes a write without an id only in a serial run, because no other has the times of its steps. */
 function originsIn(record: ServiceRecord, definition: ResolvedService, writes: readonly SinkWrite[]) {
-  const run = observeRun(learnedIn(record, definition), record)
+  // An operation of a suite may be called `send` or `request` too, but is no input of the trial.
+  const run = observeRun(learnedIn(record, definition), { ...record, history: withoutRecorded(record) })
   const changes = writes.filter(({ hasChanged }) => hasChanged).sort((a, b) => a.time - b.time)
   const isSerial = run.intervals.length > 0 && run.steps.length > 0
   return new Map(

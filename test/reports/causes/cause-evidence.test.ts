@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { AskControl } from '../../../reports/causes/controls.ts'
 import type { SentInput } from '../../../reports/story/input-steps.ts'
 import { attemptLog, soleInputOf } from '../../../reports/story/service/attempt-log.ts'
+import { SMALL } from '../../plan/fixture.ts'
 import {
   A,
   B,
@@ -50,6 +51,21 @@ describe('updates of one row without record ids, from one batch', () => {
     const { causes, story } = after([5, 6, 7], ...sets(B, 5, 6, 7), ...sets(A, 5, 6))
     expect(causes).toMatchObject([{ code: 'stale-write', evidence: { id: SECOND, laterId: THIRD } }])
     expect(new Set(story.map(({ text }) => text)).size).toBe(story.length)
+  })
+
+  it.each([
+    [["'ann'", "'ann'", "'ann'"], true],
+    [["'a'", "'b'", "'c'"], false],
+    [[], false],
+  ])('get the offset as a version only if they have one key: %j', (keys, hasOffset) => {
+    const inputs = keys.map((key, nth): SentInput => {
+      const record = { partition: 'orders-0', offset: nth }
+      return { id: ids[nth]!, key, record, isRequest: false, text: '', host: 'client-1', time: 0, operation: nth }
+    })
+    const sends = [5, 6, 7].map((version, offset) => send(offset, { id: ids[offset], version }))
+    const steps = [...sends, read(2, A), read(2, B), ...sets(B, 5, 6, 7), ...sets(A, 5, 6)]
+    const [cause] = explain({ anomaly: 'wrong-state', evidence }, steps, { inputs }).causes
+    expect([cause!.code, cause!.fix!.includes('offset')]).toEqual(['stale-write', hasOffset])
   })
 
   it('are a stale write if an old write completes after the newest one, but not if it completes before', () => {
@@ -250,4 +266,28 @@ it('blames kafkajs for a record that it has left out, although only the body of 
     ]).causes
   expect(causesOf('{"parcel":"parcel-31"}')).toMatchObject([{ code: 'client-drops-records', source: 'a.js:22' }])
   expect(causesOf('{"parcel":"parcel-32"}')).toEqual([])
+})
+
+it('a record that has overtaken another has its cause at the statement that found nothing', () => {
+  const overtaken = { id: SECOND, topic: 'tickets', partition: 0, offset: 0 }
+  const evidence = { id: ID, missed: ['table sales'], topic: 'orders', partition: 0, offset: 0, overtaken }
+  const ticket: Step[] = [send(0, { id: SECOND }, 'tickets'), (trace, time) => trace.read(time, B, 0, 0, 'tickets')]
+  const stored = sql(`INSERT INTO tickets VALUES (${SECOND})`, 'INSERT 0 1', B)
+  const steps = [...delivered, ...ticket, insert('sales', 0), stored]
+  const { story, decisive } = explain({ anomaly: 'never-handled', evidence }, steps)
+  expect(decisive?.text).toContain('INSERT INTO sales')
+  expect(story.at(-1)).toMatchObject({ text: expect.stringContaining('INSERT INTO tickets'), isOnChain: true })
+})
+
+it("a service's repeated write is no cause of a user's own check if a passing run has it too", () => {
+  const bill = sql(`INSERT INTO bills VALUES (${ID})`, 'INSERT 0 1')
+  const once = [...delivered, bill]
+  const twice = [...once, ...crash, read(), bill, commit]
+  const finding = { anomaly: 'billed-twice', title: `Order ${ID} is billed twice.`, evidence: null, isBuiltIn: false }
+  const causesBeside = (passing: readonly Step[]) => {
+    const observed = { ...runOf(passing), plan: SMALL, history: [], inputs: [] }
+    const control: AskControl = () => ({ ...controlRun(passing), isValid: true, observed })
+    return explain(finding, twice, { control }).causes.map(({ code }) => code)
+  }
+  expect([causesBeside(once), causesBeside(twice)]).toEqual([['not-idempotent'], []])
 })

@@ -158,6 +158,23 @@ export class SuiteTrace {
     )
   }
 
+  /** As `refused`, but this other run passes with the same faults and later operations. */
+  refusedBeside(other: SuiteTrace) {
+    const { trace } = other.run
+    const timeline = buildTimeline(trace, { servers: [], faults: [] })
+    const observed = { plan: SMALL, history: other.history, inputs: [], timeline, trace }
+    const control = () => ({ attempts: [], inputs: [], hasStalled: false, isValid: true, observed })
+    const finding = findingOf(SMALL.workload, { anomaly: 'check-failed', title: '', consulted: ['table *'] })
+    return this.explained(finding, undefined, control)
+  }
+
+  /** Explains a finding of a user's checker that names the first and the last operation. */
+  refusedByChecker() {
+    const steps = [0, this.history.length - 1].map(operation => ({ text: 'An operation ends.', operation }))
+    const explanation = { checker: { name: 'own', isBuiltIn: false }, steps }
+    return this.explained(findingOf(SMALL.workload, { anomaly: 'new-twice', title: '', explanation }))
+  }
+
   private explained(finding: Finding, recheck?: ReturnType<typeof recheckWith>, control?: AskControl) {
     const { trace } = this.run
     const timeline = buildTimeline(trace, { servers: [], faults: [] })

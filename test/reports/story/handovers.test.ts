@@ -3,7 +3,7 @@
  * repeated.
  */
 import { describe, expect, it } from 'vitest'
-import { MAX_STORY_STEPS } from '../../../reports/story/user-story.ts'
+import { MAX_STORY_STEPS } from '../../../reports/story/shorten-story.ts'
 import { type StoryStep, untimedStep, withoutRepeats } from '../../../reports/story/story.ts'
 import { LONG } from '../../long.ts'
 import { storedPlan, tracedRun } from '../own-workloads.ts'

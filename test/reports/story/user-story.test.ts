@@ -1,7 +1,9 @@
 /** Tests that the story of a user's code has all that the code did, and that each of its sentences is true. */
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { MAX_STORY_STEPS } from '../../../reports/story/user-story.ts'
+import { buildStory } from '../../../reports/story/build-story.ts'
+import { MAX_STORY_STEPS } from '../../../reports/story/shorten-story.ts'
+import type { Element } from '../../../src/plan/shrink/elements.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { SMALL } from '../../plan/fixture.ts'
 import { BILL, NEVER, ORDER, runOf, textsOf, TWICE } from './service-stories.ts'
@@ -17,7 +19,7 @@ const linesOf = (run: ServiceTrace, title = NEVER): string[] =>
   runOf(run, title).story.map(({ text, isOnChain }) => `${isOnChain ? '>' : ' '} ${text.replaceAll(' (billing)', '')}`)
 
 describe('the story of a service', () => {
-  it('has the work for other records too, and marks the steps from which the finding follows', () => {
+  it('has the work for other records too, and marks the steps that concern the finding', () => {
     const run = read()
       .query(1_010_000, A, 'UPDATE stock SET n = 3 WHERE id = 1000016', 'UPDATE 0')
       .commit(1_100_000, A, 5, 'billing.js:20')
@@ -104,10 +106,75 @@ describe('the story of a service', () => {
     expect(marks).toEqual(['>', ' ', '>'])
   })
 
+  it('folds the alike steps of other records across instances, before it leaves any step out', () => {
+    const run = read()
+    for (let nth = 0; nth < 60; nth++)
+      run.query(
+        1_100_000 + nth * 10_000,
+        nth % 2 ? B : A,
+        `INSERT INTO audit VALUES (${1_000_100 + nth})`,
+        'INSERT 0 1',
+      )
+    expect(linesOf(run).slice(1)).toEqual([
+      '  client-3 runs `INSERT INTO audit VALUES (1000100)`, which changes 1 row.',
+      '  client-4 runs `INSERT INTO audit VALUES (1000159)`, which changes 1 row (the last of 60 such steps).',
+    ])
+  })
+
+  it("leaves out no step of the finding's own record, however many they are", () => {
+    const run = read()
+    for (let nth = 0; nth < 40; nth++)
+      run.query(1_100_000 + nth * 10_000, A, `INSERT INTO bill${'s'.repeat(nth)} VALUES (1000017)`, 'INSERT 0 1')
+    expect(linesOf(run).filter(line => line.startsWith('> client-3 runs'))).toHaveLength(40)
+  })
+
+  it.each([
+    ['has gone on', (run: ServiceTrace) => run.query(1_200_000, A, INSERT, 'INSERT 0 1'), true],
+    ['has ended at once', (run: ServiceTrace) => run.observe(1_200_000, A, CRASH), false],
+  ])('tells of a disconnect after which the process %s', (_, then, isTold) => {
+    const run = then(read().observe(1_100_000, A, { kind: 'service-disconnects', groupId: 'billing', source: null }))
+    expect(linesOf(run).includes('  client-3 disconnects its consumer of group billing.')).toBe(isTold)
+  })
+
+  it('marks the rebalance between two reads of the record', () => {
+    const partitions = [{ topic: 'orders', partition: 0 }]
+    const assigned = {
+      kind: 'client-rebalance',
+      change: 'assigned',
+      groupId: 'billing',
+      memberId: 'a',
+      generationId: 2,
+      partitions,
+    } as const
+    const run = read().observe(1_200_000, A, assigned).read(1_500_000, A, 4)
+    expect(linesOf(run, TWICE)).toContain('> client-3 gets orders-0 again in a rebalance.')
+  })
+
+  it.each<[Element[], string]>([
+    [[], '  '],
+    [[{ kind: 'fault', id: 1 }], ' >'],
+  ])('marks a fault only if a run without it has passed: %j', (needed, marks) => {
+    const run = read()
+    for (const id of [0, 1])
+      run.observe(1_100_000 + id, '', { kind: 'fault', phase: 'start', id, fault: 'crash', text: `crash ${id}` })
+    const { finding, timeline, trace } = runOf(run, NEVER)
+    const story = buildStory({
+      plan: { ...SMALL, faults: [] },
+      finding,
+      timeline,
+      trace,
+      history: [],
+      isMinimal: true,
+      needed,
+    })
+    const faults = story.filter(({ text }) => text.startsWith('Fault'))
+    expect(faults.map(({ isOnChain }) => (isOnChain ? '>' : ' ')).join('')).toBe(marks)
+  })
+
   it('selects from a long run, and counts the rest', () => {
     const run = read()
     for (let nth = 0; nth < 60; nth++)
-      run.query(1_100_000 + nth * 10_000, A, `INSERT INTO audit VALUES (${1_000_100 + nth})`, 'INSERT 0 1')
+      run.query(1_100_000 + nth * 10_000, A, `INSERT INTO audit${'s'.repeat(nth)} VALUES (1000100)`, 'INSERT 0 1')
     const lines = linesOf(run.commit(2_000_000, A, 5, null))
     expect(lines.length).toBeLessThanOrEqual(MAX_STORY_STEPS)
     expect(lines.filter(line => line.startsWith('>'))).toHaveLength(2)
@@ -116,7 +183,8 @@ describe('the story of a service', () => {
 
   it.each<[Observation, string]>([
     [{ kind: 'service-wrote', line: 'Error: connect ECONNREFUSED' }, 'logs: Error: connect ECONNREFUSED'],
-    [{ kind: 'service-threw', error: 'TypeError: no', source: 'a.js:1' }, 'throws TypeError: no'],
+    [{ kind: 'service-threw', error: 'TypeError: no', source: 'a.js:1' }, 'has the error TypeError: no'],
+    [{ kind: 'service-threw', error: 'TypeError: no', source: 'a.js:1', caughtBy: 'kafkajs' }, 'throws TypeError: no'],
     [
       { kind: 'service-used-file', use: 'writes', path: 'a.json', detail: '`[1]`', source: null },
       'writes the file a.json: `[1]`',

@@ -41,7 +41,11 @@ export function serviceInput(service: InputDefinition): WorkloadInput {
       return entity === undefined ? single.regenerate(group) : generateEntity(service, entity, seed)
     },
     describe: operation => describe(service, operation),
-    keyOf: send => send.input?.entity?.key ?? wholeRecord(service, send, storedParts<StoredStep>(send)).key,
+    keyOf(send) {
+      const stored = storedParts<StoredStep>(send)
+      return (isEntityStep(send) ? recordOfStep(service.definition, send, stored) : wholeRecord(service, send, stored))
+        .key
+    },
   }
 }
 

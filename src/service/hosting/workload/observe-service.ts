@@ -99,6 +99,7 @@ function tracing(env: HostContext['env'], folder: string, line: () => OfLine): P
         source: `${pathBelow(folder, at.path)}:${at.line}`,
         ...(caughtBy && { caughtBy }),
       }),
+    disconnects: groupId => void env.observe({ kind: 'service-disconnects', groupId, ...line() }),
     usedFile(use, path, given) {
       const detail = typeof given === 'string' ? given && pathBelow(folder, given) : contentText(given)
       env.observe({ kind: 'service-used-file', use, path: pathBelow(folder, path), detail, ...line() })

@@ -54,6 +54,8 @@ export type ServiceObservation =
   | { readonly kind: 'service-begins-at-end'; readonly partition: string; readonly offset: number }
   /** It pauses, resumes or moves its consumer. Only kafkajs in the simulation shows that. */
   | (OfLine & FetchControl & { readonly kind: 'service-controls-fetch' })
+  /** Its own code disconnects a consumer. Only kafkajs in the simulation shows that. */
+  | (OfLine & { readonly kind: 'service-disconnects'; readonly groupId: string })
   /** It sends a JoinGroup. */
   | {
       readonly kind: 'service-joins'

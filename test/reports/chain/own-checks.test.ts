@@ -1,0 +1,53 @@
+/** Tests that the story of a suite shows the deciding step, and that the cause of a user's own check is tested. */
+import { describe, expect, it } from 'vitest'
+import { SuiteTrace } from './suite-trace.ts'
+
+describe('the read of a record that a wrong result lacks', () => {
+  const added = (): SuiteTrace => new SuiteTrace().invoke(1, 'add', 9).send(1, '9', 0).end(1).invoke(2, 'add', 9)
+  const lateSteps = (trace: SuiteTrace) =>
+    trace.refusedByChecker().story.filter(({ text }) => text.includes('had not read'))
+
+  it('is shown if it comes after that result', () => {
+    expect(lateSteps(added().end(2).fetch(2, 0))).toMatchObject([
+      { code: 'polled', isOnChain: true, text: expect.stringContaining('offset 0 when its add 9 returned') },
+    ])
+  })
+
+  it('is not called late if the process has also read the record in time', () => {
+    expect(lateSteps(added().fetch(2, 0).end(2).fetch(2, 0))).toEqual([])
+  })
+})
+
+describe('the story of a stalled suite with many steps', () => {
+  const pausesAfter = (...calls: ('pause' | 'resume')[]) => {
+    const trace = new SuiteTrace()
+    for (const call of calls) {
+      const control = { call, groupId: 'jobs', topic: 'jobs', partitions: null, source: 'pipeline.js:33' }
+      trace.run.observe(trace.now, 'client-2', { kind: 'service-controls-fetch', ...control })
+    }
+    for (let nth = 0; nth < 40; nth++)
+      trace
+        .invoke(1, 'add', nth)
+        .sql(1, `INSERT INTO job${'s'.repeat(nth)} VALUES (1)`, 'INSERT 0 1')
+        .end(1)
+    const { story } = trace.invoke(1, 'read').stalled()
+    return story.filter(({ text }) => text.includes('no `resume` follows'))
+  }
+
+  it('has the pause that no resume follows', () => {
+    expect(pausesAfter('pause', 'resume', 'pause')).toMatchObject([{ source: 'pipeline.js:33', isOnChain: true }])
+    expect(pausesAfter('pause', 'resume')).toEqual([])
+  })
+})
+
+describe("a repeated write under a user's own check", () => {
+  const ADD = 'UPDATE a SET n = n + 7'
+  const once = (): SuiteTrace => new SuiteTrace().invoke(1, 'add', 7).sql(1, ADD, 'UPDATE 1').end(1)
+  const twice = (): SuiteTrace =>
+    new SuiteTrace().invoke(1, 'add', 7).sql(1, ADD, null).ran(1, ADD).sql(1, ADD, 'UPDATE 1').end(1)
+
+  it('is the cause, unless a passing run has it too', () => {
+    expect(twice().refusedBeside(once()).cause).toBe('retried-write')
+    expect(twice().refusedBeside(twice()).cause).toBeUndefined()
+  })
+})
