@@ -5,16 +5,17 @@ import { duration } from '../../src/base/text/words.ts'
 import { EPOCH_MS, msToUs } from '../../src/base/time.ts'
 import { partitionName } from '../../src/base/names/partition-name.ts'
 import { sinkName } from '../../src/base/names/sink-name.ts'
-import { containsRecord } from '../story/find-subject.ts'
+import { isIdentifier, valuesIn } from '../chain/values.ts'
+import { containsRecord, type PartitionOffset } from '../story/find-subject.ts'
 import { touchesSink } from '../story/service/row-match.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
-import { mayHaveWritten, attemptLog, soleInputOf } from '../story/service/attempt-log.ts'
+import { mayHaveWritten, attemptLog, type ServiceAttempt, soleInputOf } from '../story/service/attempt-log.ts'
 import { hasSucceeded } from '../story/service/attempts.ts'
 import { isControl } from '../story/service/service-queries.ts'
 import { accountCause } from './account-causes.ts'
 import { lateStart } from './losses/late-start.ts'
-import { type Detector, idAt, recordFrom } from './detector.ts'
+import { type Detector, type DetectorContext, idAt, recordFrom } from './detector.ts'
 import { claim } from './proofs.ts'
 
 export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
@@ -97,6 +98,24 @@ export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
   return [claim(causeOf('call-without-timeout', text, { id, call, waitedMs }, attempt.event.source), attempt)]
 }
 
+/** A record may have no id of its own. A value that no other record of its partition has then stands for it. */
+function isForRecord(
+  attempt: ServiceAttempt,
+  { partition, offset }: PartitionOffset,
+  { timeline }: DetectorContext,
+): boolean {
+  const own = attempt.deliveries.find(({ record }) => record?.partition === partition && record.offset === offset)
+  if (own === undefined || soleInputOf(attempt) === own.input) return own !== undefined
+  const { [offset]: text = '', ...others } = timeline.partitions[partition]?.records ?? {}
+  const common = valuesIn(
+    Object.values(others)
+      .filter(other => other !== text)
+      .join(' '),
+  )
+  const given = valuesIn(attempt.contents.join(' '))
+  return [...valuesIn(text)].some(value => isIdentifier(value) && !common.has(value) && given.has(value))
+}
+
 export const overtakingStep: Detector = context => {
   const { finding, reads } = context
   const { id, topic, partition, offset, overtaken } = serviceEvidence(finding)
@@ -104,17 +123,12 @@ export const overtakingStep: Detector = context => {
   const own = { id: id!, partition: partitionName(topic!, Number(partition)), offset: offset! }
   const earlier = { ...overtaken, partition: partitionName(overtaken.topic, overtaken.partition) }
   const fetches = [own, earlier].map(record => reads.find(one => containsRecord(one, record)))
-  const attemptsFor = (input: number) =>
-    attemptLog(context).attempts.filter(one => soleInputOf(one)?.id === String(input) && hasSucceeded(one))
-  const awaited = attemptsFor(earlier.id).find(mayHaveWritten)
-  // This request has looked for what the earlier record had not yet written.
-  const early = attemptsFor(own.id).findLast(
-    one =>
-      one.index < (awaited?.settledIndex ?? Infinity) &&
-      one.query !== undefined &&
-      !isControl(one.query.data) &&
-      !mayHaveWritten(one),
-  )
+  const attempts = attemptLog(context).attempts.filter(hasSucceeded)
+  const awaited = attempts.find(one => mayHaveWritten(one) && isForRecord(one, earlier, context))
+  // This statement has looked for what the earlier record had not yet written.
+  const early = attempts
+    .filter(one => one.query !== undefined && !isControl(one.query.data) && !mayHaveWritten(one))
+    .findLast(one => one.index < (awaited?.settledIndex ?? Infinity) && isForRecord(one, own, context))
   const text =
     `The service needs record ${earlier.id} of ${earlier.partition} before record ${id} of ${own.partition}, ` +
     'but Kafka keeps no order between these partitions.'

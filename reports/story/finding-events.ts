@@ -7,7 +7,7 @@ import { checkerStorySteps } from './checker-steps.ts'
 import { clientActivity, observedEvents, type EventOfProcess, isSameProcess } from './observed-events.ts'
 import { commitAfter } from './service/service-commits.ts'
 import { containsRecord, findSubject, type PartitionOffset } from './find-subject.ts'
-import { effectsOf, isRequest, isWrite, mayHaveWritten, type UserRequest } from '../chain/effects.ts'
+import { effectsOf, type Fetch, isRequest, isWrite, mayHaveWritten, type UserRequest } from '../chain/effects.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { isHarness } from './host-names.ts'
 import { fetchesOf, lateStartOf, storedRecords } from '../chain/positions.ts'
@@ -121,12 +121,27 @@ function ofOperations(question: FindingQuestion, run: UserRun): FindingEvents {
     events: [
       ...eventsOfChain(chain, run),
       ...starts,
+      ...earlierReads(chain, run),
       ...operations.flatMap(({ begin, end }) => [begin.index, end?.index ?? begin.index]),
     ],
     decisive: (commit ?? reader?.end ?? reader?.begin)?.index,
     values: chain.shown.flatMap(({ origin }) => origin.values),
     late: question.isStall ? [] : lateReads(chain, run),
   }
+}
+
+/** A process that reads records again may still hold those of its previous read, also if other operations sent them. */
+function earlierReads({ links }: EffectChain, run: UserRun): number[] {
+  const fetches = effectsOf(run).filter(one => one.kind === 'fetch')
+  return links.flatMap(({ effect: again }) => {
+    if (again.kind !== 'fetch') return []
+    const isRepeated = (one: Fetch): boolean =>
+      one.index < again.index &&
+      one.partition === again.partition &&
+      isSameProcess(one, again) &&
+      again.firstOffset <= one.lastOffset
+    return fetches.findLast(isRepeated)?.index ?? []
+  })
 }
 
 /** The process of the wrong result may have read a record of another operation only after it had responded. */

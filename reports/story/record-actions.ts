@@ -58,12 +58,14 @@ function readActions(values: readonly string[], run: UserRun): Action[] {
       named.length === 0
         ? ''
         : `, ${named.length < keys.length ? 'with ' : ''}record${named.length > 1 ? 's' : ''} ${listed(named.map(String))}`
+    // A record need not contain its id.
+    const own = texts.flatMap((text, nth) => (values.includes(String(ids.get(keys[nth]!))) ? (text ?? []) : []))
     const contents =
       records.length === 0
         ? ''
         : `: ${itemsText(
             texts.filter(text => text !== undefined),
-            values,
+            [...values, ...own],
           )}`
     const late = isDiscarded(fetch, run) ? ', but has already lost that partition' : ''
     return `${offsets(firstOffset, lastOffset)} of ${partition}${again}${names}${contents}${late}`

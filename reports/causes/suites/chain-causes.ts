@@ -80,7 +80,7 @@ function testedSuspicion(question: FindingQuestion, run: Run): Suspicion | undef
     const { trails = [] } = suiteQuestion(other) ?? {}
     return [...SHAPES, halfDone]
       .flatMap(shape => shape({ trails, named: [], readers: [], writers: trails, isStall: false }, other))
-      .some(one => one.cause.code === found!.cause.code && one.harmed?.shape === harmed.shape)
+      .some(one => one.cause.code === found!.cause.code && one.harmed?.writes[0] === harmed.writes[0])
   }
   return passesWith(hasHarm, run.control) ? undefined : found
 }

@@ -128,8 +128,11 @@ function controlPlan(
   if (control.kind === 'later-operations') {
     const [, ...later] = operations.filter(isInputOperation).sort((a, b) => a.at - b.at)
     const moved = new Set<PlanOperation>(control.which === 'after-first' ? later : [])
+    if (control.which === 'after-first' && moved.size === 0) return undefined
     const delayed = operations.map(one => (moved.has(one) ? { ...one, at: one.at + QUIET_US } : one))
-    return { ...plan, operations: delayed, timing: { ...timing, chaosUs: timing.chaosUs + QUIET_US } }
+    // The operations after the faults begin when the fault phase ends, which it may do as soon as the clients are idle.
+    const idle = timing.endsWhenIdle && { idleUs: (timing.idleUs ?? 0) + QUIET_US }
+    return { ...plan, operations: delayed, timing: { ...timing, ...idle, chaosUs: timing.chaosUs + 2 * QUIET_US } }
   }
   if (control.kind === 'spread-input') {
     const inputs = operations.filter(isInputOperation).sort((a, b) => a.at - b.at)

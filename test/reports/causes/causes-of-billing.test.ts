@@ -21,7 +21,9 @@ it('names it if the commit got an error and was stored, and goes from the input 
   const { causes, model } = await reportOf(decodeToken(TOKENS.failedCommit).plan, BILLING)
   expect(causes).toMatchObject([{ code: 'commit-before-work', evidence: { committed: 3, error: 'NOT_COORDINATOR' } }])
   // kafkajs fetches the record hundreds of times meanwhile, which must not crowd out the first read.
-  expect(model.verdict.whatHappened[1]).toMatchObject({ source: expect.stringMatching(/main\.ts:21$/) })
+  const [input, read] = model.verdict.whatHappened.filter(({ isOnChain }) => isOnChain)
+  expect(input!.text).toContain('sends record 1000056')
+  expect(read).toMatchObject({ text: expect.stringContaining('orders-1, record 1000056'), source: 'main.ts:21' })
 })
 
 it('names it if the connection for the write was held up until a power loss', NIGHTLY, async () => {

@@ -66,7 +66,7 @@ describe('a lost record', LONG, () => {
     const { causes, model } = await run(['calls', 'right', 'right'], [firstCall('503')])
     expect(causes).toMatchObject([{ code: 'swallowed-error', evidence: { offset: 0, error: 'status 503' } }])
     // Until the commit, the record could have come again.
-    const [call, commit] = model.verdict.whatHappened.filter(({ time }) => time !== undefined).slice(-2)
+    const [call, commit] = model.verdict.whatHappened.filter(one => one.isOnChain && one.time !== undefined).slice(-2)
     expect([call!.isDecisive, commit!.isDecisive]).toEqual([undefined, true])
   })
 

@@ -18,6 +18,12 @@ describe('the read of a record that a wrong result lacks', () => {
   })
 })
 
+it('marks an earlier read of records that a process reads again, although another operation has sent them', () => {
+  const trace = new SuiteTrace().invoke(1, 'add', 9).send(1, '9', 0).end(1).invoke(3, 'add', 7).send(3, '7', 1).end(3)
+  const { story } = trace.fetch(2, 0).fetch(2, 1).fetch(2, 0, 1).invoke(2, 'read').end(2).refusedByChecker()
+  expect(story.find(({ text }) => text.includes('reads offset 1 '))).toMatchObject({ isOnChain: true })
+})
+
 describe('the story of a stalled suite with many steps', () => {
   const pausesAfter = (...calls: ('pause' | 'resume')[]) => {
     const trace = new SuiteTrace()
