@@ -136,8 +136,11 @@ class Linker {
     const process = processOf(request)
     const own = trails.filter(trail => trail.process === process)
     const running = own.filter(({ origin }) => request.index < origin.operation!.until)
-    for (const trail of trails) {
-      const link = this.carriedBy(request, given, trail, running) ?? returnedBy(request, rows, trail)
+    const carried = trails.map(trail => this.carriedBy(request, given, trail, running))
+    // A command that stores a value responds with a count, which may equal another value by chance.
+    const isCount = /^\d+$/.test(request.got) && carried.some(link => link !== undefined)
+    for (const [nth, trail] of trails.entries()) {
+      const link = carried[nth] ?? (isCount ? undefined : returnedBy(request, rows, trail))
       if (link !== undefined) links.set(trail, link)
     }
     for (const trail of trails.filter(({ origin }) => origin.owns?.(request) === true))

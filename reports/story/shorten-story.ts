@@ -58,7 +58,7 @@ function groupsOf(all: readonly RankedAction[], keyOf: (action: RankedAction) =>
   return new Map([...groups.values()].flatMap(same => same.map(one => [one, same] as const)))
 }
 
-/** Steps are alike if one line of a program does the same with the same outcome, for any value, instance or partition. */
+/** Steps are alike if one line does the same with the same outcome, for any value, instance or partition. */
 function likenessIn(run: UserRun): (action: Action) => string {
   const { timeline, programs, history } = run
   const requests = new Map(effectsOf(run).flatMap(one => (isRequest(one) ? [[one.index, one] as const] : [])))

@@ -1,7 +1,7 @@
 /**
  * Builds the story of a user's code, be it a service, a module or the scripts of a workload. The story has all that the
- * code did, with the results, and the faults. It marks the steps that concern the finding, and the faults that a run has
- * shown to be needed.
+ * code did, with the results, and the faults. It marks the steps that concern the finding, and the faults that a run
+ * has shown to be needed.
  */
 import { LATE_US } from '../chain/effects.ts'
 import { actionOf, eventAction, type Action, type UserRun } from './action.ts'

@@ -35,18 +35,19 @@ const START_US = 15_000_000
 /** A restart comes this long before the end of the faults, so that none of them hits the new processes. */
 const RESTART_US = 2_000
 
-export interface FinishedRun {
+/** The trial from which a control run differs. */
+export interface ControlledTrial {
   readonly plan: Plan
   readonly result: TrialResult
 }
 
 /** A trial adds operations after its faults. A control run must have them too, even if it has no fault left. */
-export const controlSettings = ({ plan, result }: FinishedRun): RunSettings =>
+export const controlSettings = ({ plan, result }: ControlledTrial): RunSettings =>
   result.faults.length + result.choicesFired.length > 0 || plan.conditions !== undefined ? { testsRecovery: true } : {}
 
 /** Detectors are synchronous. So `describe` collects their questions, and runs again until they have no new ones. */
 export async function withControls<T>(
-  trial: FinishedRun,
+  trial: ControlledTrial,
   workload: Workload,
   describe: (ask: AskControl) => T,
 ): Promise<T> {
@@ -65,7 +66,11 @@ export async function withControls<T>(
   }
 }
 
-async function runControl(control: Control, trial: FinishedRun, workload: Workload): Promise<ControlRun | undefined> {
+async function runControl(
+  control: Control,
+  trial: ControlledTrial,
+  workload: Workload,
+): Promise<ControlRun | undefined> {
   const original = trial.plan
   const isBaseline = control.kind === 'other-records'
   const varied = isBaseline ? workload : inVariant(workload, original.variant)

@@ -6,7 +6,7 @@ import type { RemainingElement } from '../../plan/shrink/shrink.ts'
 import { runAttributed } from '../attribution/attribute-findings.ts'
 import { withoutFaults } from '../same-failure.ts'
 import { sameAnomaly } from '../trial-result.ts'
-import { controlSettings, type FinishedRun } from './cause-controls.ts'
+import { controlSettings, type ControlledTrial } from './cause-controls.ts'
 
 /**
  * When shrinking removes the last fault of a suite, the operations after the faults go with it, and the run may pass
@@ -14,7 +14,7 @@ import { controlSettings, type FinishedRun } from './cause-controls.ts'
  */
 export async function withLastFaultTested(
   remaining: readonly RemainingElement[],
-  failed: FinishedRun & { readonly finding: Finding | undefined; readonly workload: Workload },
+  failed: ControlledTrial & { readonly finding: Finding | undefined; readonly workload: Workload },
 ): Promise<readonly RemainingElement[]> {
   const { plan, finding, workload } = failed
   const [last, other] = remaining.filter(({ element }) => element.kind === 'fault' || element.kind === 'choice')

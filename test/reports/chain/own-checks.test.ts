@@ -24,6 +24,13 @@ it('marks an earlier read of records that a process reads again, although anothe
   expect(story.find(({ text }) => text.includes('reads offset 1 '))).toMatchObject({ isOnChain: true })
 })
 
+it('does not take the length of a list for the value of another operation', () => {
+  const trace = new SuiteTrace().invoke(1, 'add', 2).redis(1, 'RPUSH items 2', '1', 'items').end(1)
+  trace.invoke(3, 'add', 7).redis(3, 'RPUSH items 7', '2', 'items').end(3)
+  const { trails } = trace.question()
+  expect(trails.map(({ links }) => links.length)).toEqual([1, 1])
+})
+
 describe('the story of a stalled suite with many steps', () => {
   const pausesAfter = (...calls: ('pause' | 'resume')[]) => {
     const trace = new SuiteTrace()

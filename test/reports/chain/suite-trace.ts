@@ -175,6 +175,14 @@ export class SuiteTrace {
     return this.explained(findingOf(SMALL.workload, { anomaly: 'new-twice', title: '', explanation }))
   }
 
+  /** What a failure of the user's `check` would be about. */
+  question() {
+    const { trace } = this.run
+    const timeline = buildTimeline(trace, { servers: [], faults: [] })
+    const finding = findingOf(SMALL.workload, { anomaly: 'check-failed', title: '' })
+    return suiteQuestion({ plan: SMALL, finding, timeline, trace, history: this.history, nameOf: String })!
+  }
+
   private explained(finding: Finding, recheck?: ReturnType<typeof recheckWith>, control?: AskControl) {
     const { trace } = this.run
     const timeline = buildTimeline(trace, { servers: [], faults: [] })

@@ -88,7 +88,7 @@ describe.each([
   it('tells the poll, the commit, and the crash before the write, each with its line', LONG, async () => {
     const { run, lineOf } = await traced(file, code(types))
     const told = run.story.flatMap(({ text, source, isOnChain }) =>
-      isOnChain || text.includes('never') ? [[text, source]] : [],
+      isOnChain || /never|^Fault/.test(text) ? [[text, source]] : [],
     )
     expect(told.slice(-4)).toEqual([
       [expect.stringMatching(/reads offset 1 of orders-0, record 2/), lineOf('poll')],
@@ -96,6 +96,8 @@ describe.each([
       ['client-3 (billing) calls transaction(), which never returns.', lineOf('transaction')],
       [expect.stringMatching(/^Fault: /), null],
     ])
+    // The plan is not shrunk, so no run has shown that the crash is needed.
+    expect(run.story.find(({ text }) => text.startsWith('Fault'))).not.toHaveProperty('isOnChain')
     const calls = withCalls([], run.trace)
     expect(calls.filter(({ to }) => to === null).map(({ f, source }) => [f, source])).toEqual([
       ['transaction', lineOf('transaction')],

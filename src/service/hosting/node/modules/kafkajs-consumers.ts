@@ -1,7 +1,7 @@
 /**
- * Reports the calls of `pause`, `resume`, `seek` and `disconnect` in kafkajs. No request shows them, so only the library
- * can tell why a consumer has stopped fetching a partition, or has gone back in it. It also reports the lines that set up
- * a consumer and commit, because a risk comes from a trial without a trace.
+ * Reports the calls of `pause`, `resume`, `seek` and `disconnect` in kafkajs. No request shows them, so only the
+ * library can tell why a consumer has stopped fetching a partition, or has gone back in it. It also reports the lines
+ * that set up a consumer and commit, because a risk comes from a trial without a trace.
  */
 import { withSlashes } from '../../../../base/files/native-path.ts'
 import { lineNaming, lineOnStack } from '../user-lines.ts'
@@ -26,7 +26,7 @@ const PATCHES: Readonly<Record<string, readonly (readonly [string, string])[]>> 
   ],
 }
 
-/** kafkajs calls `disconnect` by itself after a crash, so the hook is in the object that it gives to the user's code. */
+/** kafkajs calls `disconnect` by itself after a crash, so the hook is in the object that the user gets. */
 const EXPORTED_DISCONNECT = /^ +disconnect(?=,$)/m
 
 /** A version that lacks one of the statements is left unchanged, because an unseen `resume` would look like a bug. */
