@@ -79,7 +79,7 @@ async function sortFindings(observed: RunWithTrace, workload: Workload, entries:
     if (met === undefined) continue
     expected.push({ finding, entries: met })
     const { historyChecker } = finding
-    if (historyChecker?.isBuiltIn !== true || finding.anomaly === 'no-progress') continue
+    if (historyChecker?.isBuiltIn !== true) continue
     const operation = impossibleOperation(finding)
     if (operation !== undefined) excused.push(operation)
     else if (rechecked.has(historyChecker.name)) continue
