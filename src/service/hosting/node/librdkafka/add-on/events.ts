@@ -1,0 +1,58 @@
+/** Passes what librdkafka reports on its threads to the callbacks that the client's JavaScript has configured. */
+import type { Context, Host } from '../machine/host.ts'
+
+export type Callback = (...given: readonly unknown[]) => void
+
+export type EventName =
+  | 'event_cb'
+  | 'delivery_cb'
+  | 'rebalance_cb'
+  | 'offset_commit_cb'
+  | 'queue_non_empty_cb'
+  | 'oauthbearer_token_refresh_cb'
+
+export class Events {
+  /** The name that librdkafka has given to the client. */
+  name = ''
+  /** By their numbers, the values that `produce` has got for the delivery reports. */
+  readonly opaques = new Map<number, unknown>()
+  /** By API key, the context of the call that will cause the next such request. */
+  readonly causes = new Map<number, Context>()
+  private readonly host: Host
+  private readonly callbacks = new Map<string, readonly Callback[]>()
+  private release: (() => void) | undefined = undefined
+
+  constructor(host: Host) {
+    this.host = host
+  }
+
+  configure(name: string, callback: Callback, adds: boolean): void {
+    const others = this.callbacks.get(name) ?? []
+    this.callbacks.set(name, adds ? [...others, callback] : others.filter(one => one !== callback))
+  }
+
+  listenersOf(name: EventName): readonly Callback[] {
+    return this.callbacks.get(name) ?? []
+  }
+
+  has(name: EventName): boolean {
+    return this.listenersOf(name).length > 0
+  }
+
+  /** From now on events are delivered, and the process stays alive for them. */
+  activate(): void {
+    this.release ??= this.host.hold()
+  }
+
+  deactivate(): void {
+    this.release?.()
+    this.release = undefined
+  }
+
+  emit(name: EventName, ...given: readonly unknown[]): void {
+    if (!this.has(name)) return
+    this.host.timer(0, () => {
+      if (this.release !== undefined) for (const callback of this.listenersOf(name)) callback(...given)
+    })
+  }
+}

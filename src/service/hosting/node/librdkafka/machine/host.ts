@@ -1,0 +1,30 @@
+/** States what librdkafka gets from the process around it. It has no other clock, randomness or network. */
+import type { Socket } from 'node:net'
+import type { Micros, Millis } from '../../../../../base/time.ts'
+
+export interface Host {
+  /** The size of libuv's thread pool. */
+  readonly poolSize: number
+  now(): Micros
+  wallClock(): Millis
+  /** Returns 32 random bits. */
+  draw(): number
+  /** Runs code in an event of its own. The timer does not keep the process alive. */
+  timer(delay: Micros, code: () => void): { cancel(): void }
+  /** Keeps the process alive until the result is called. */
+  hold(): () => void
+  /** Returns a function that runs code in the current asynchronous context. */
+  context(): Context
+  connect(host: string, port: number): Socket
+  /** Writes to the standard error of the process. */
+  write(text: string): void
+  /** Throws for a call that cannot work here, and makes the trial unknown. */
+  refuse(what: string, instead: string): never
+  /** Ends the process because the C code cannot go on, and makes the trial unknown. */
+  abort(reason: string): never
+}
+
+export type Context = (code: () => void) => void
+
+/** The way out of whatever the module cannot do. */
+export const AS_COMMAND = 'run the service as a `command`'

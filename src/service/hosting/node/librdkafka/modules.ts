@@ -1,0 +1,94 @@
+/**
+ * Gives the module loader the add-on of `@confluentinc/kafka-javascript` and node-rdkafka for a simulated process. Their
+ * JavaScript runs as installed, over their own librdkafka, which is compiled to WebAssembly.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, dirname, relative } from 'node:path'
+import { withSlashes } from '../../../../base/files/native-path.ts'
+import type { StartOptions } from '../../../definition/programs.ts'
+import type { Parts } from '../builtins/parts.ts'
+import type { Incarnation } from '../incarnation.ts'
+import { PROJECT } from '../mounts.ts'
+import { lineOnStack } from '../user-lines.ts'
+import { addOnOf } from './add-on/add-on.ts'
+import { AS_COMMAND, type Host } from './machine/host.ts'
+import { type Program, programOf } from './machine/machine.ts'
+import { clientAt, CONFLUENT, INSTALL_COMPILERS, type WrappingClient } from './module/installed.ts'
+
+type ProcessParts = Pick<Parts, 'net' | 'process'> & Pick<StartOptions, 'environment'>
+
+const POOL_SIZE = 4
+
+const programs = new Map<string, Program>()
+const methods = new WeakMap<WrappingClient, readonly string[]>()
+const usedByTrial = new WeakMap<object, Set<string>>()
+
+/** Names the modules that have run in a trial, such as `2.16.0-3f09c1d2e4ab`. */
+export const modulesUsedBy = (trial: object): string | undefined =>
+  usedByTrial.has(trial) ? [...usedByTrial.get(trial)!].sort().join(' and ') : undefined
+
+/** Returns what the file `from` gets as the package `bindings`, if it is a client that loads its add-on. */
+export function librdkafkaBindings(incarnation: Incarnation, parts: ProcessParts, id: string, from: string) {
+  const client = id === 'bindings' && basename(from) === 'librdkafka.js' ? clientAt(dirname(from)) : undefined
+  if (client === undefined) return undefined
+  if (!methods.has(client)) methods.set(client, client.methods())
+  const host = hostOf(incarnation, parts)
+  const source = {
+    isConfluent: client.name === CONFLUENT,
+    librdkafkaVersion: client.librdkafkaVersion,
+    methods: methods.get(client)!,
+    program(): Program {
+      const program = programFor(client, host)
+      const { trial } = incarnation.surroundings
+      usedByTrial.set(trial, (usedByTrial.get(trial) ?? new Set<string>()).add(client.moduleVersion))
+      return program
+    },
+  }
+  return () => () => addOnOf(source, host)
+}
+
+function programFor(client: WrappingClient, host: Host): Program {
+  const what = `the librdkafka of ${client.name}`
+  if (!client.hasSource) host.refuse(`${what} without its source in deps/librdkafka`, `install the package again`)
+  const file = client.moduleFile
+  if (!programs.has(file) && !existsSync(file)) {
+    if (client.compilers() === undefined) host.refuse(`${what} without its compilers`, `run \`${INSTALL_COMPILERS}\``)
+    host.refuse(`${what} through another package`, `make it a dependency of the service, or ${AS_COMMAND}`)
+  }
+  if (!programs.has(file)) programs.set(file, programOf(readFileSync(file)))
+  return programs.get(file)!
+}
+
+function hostOf(incarnation: Incarnation, { net, process, environment }: ProcessParts): Host {
+  const { env, surroundings } = incarnation
+  /** The service may catch the error and go on, so the trial is told as well. */
+  const giveUp = (sentence: string): void => {
+    incarnation.requireAlive()
+    surroundings.wrote(sentence)
+    surroundings.refused?.(sentence)
+  }
+  return {
+    poolSize: Number.parseInt(environment['UV_THREADPOOL_SIZE'] ?? String(POOL_SIZE)) || 1,
+    // librdkafka reads its clock far more often than the simulator allows at one instant. threads.c ends its loops.
+    now: () => env.peekNow(),
+    wallClock: () => env.wallClock(),
+    draw: () => incarnation.draw(),
+    timer: (delay, code) => env.timer(delay, () => incarnation.enter(code)),
+    hold: () => incarnation.handles.hold(),
+    context: () => incarnation.inContext((code: () => void) => code()),
+    connect: (host, port) => net().connect({ host, port, noDelay: true, allowHalfOpen: true }),
+    write: text => void process.stderr.write(text),
+    refuse(what, instead) {
+      const line = lineOnStack()
+      const path = line && withSlashes(relative(PROJECT, incarnation.mounts.seen(line.path)))
+      const who = line === undefined ? 'The service' : `${path}:${line.line}`
+      const sentence = `${who} asked for ${what}, which the simulation does not offer: ${instead}`
+      giveUp(sentence)
+      throw Object.assign(new Error(sentence), { code: 'ERR_NOT_SIMULATED' })
+    },
+    abort(reason) {
+      giveUp(`librdkafka has crashed in the simulation (${reason}). To see whether it does natively, ${AS_COMMAND}`)
+      return incarnation.die('killed by SIGABRT')
+    },
+  }
+}
