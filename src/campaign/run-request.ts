@@ -11,6 +11,7 @@ import { TrialError } from '../base/trial-error.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
+import { buildModules, clientsOfService } from '../service/hosting/node/librdkafka/module/build-modules.ts'
 import type { SimulatedOptions } from './subjects/simulation/options.ts'
 import { SimulatedSubject } from './subjects/simulation/simulated-subject.ts'
 import type { TrialSummary } from './subjects/trial-summary.ts'
@@ -100,6 +101,7 @@ async function runToEnd(
   const planned = workloads.filter(hasPlans)
   const swept = workloads.filter(hasCommand)
   for (const workload of planned.filter(isService)) {
+    await buildModules(clientsOfService(workload), signal)
     if (workload.setup === undefined) continue
     workload.setup.allow(request.switches)
     // Before any thread starts, so that the commands run only once.

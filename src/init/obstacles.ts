@@ -3,6 +3,7 @@
  * not have. `trial init` reports such an obstacle to the user, with advice.
  */
 import { posix } from 'node:path'
+import { INSTALL_COMPILERS } from '../service/hosting/node/librdkafka/module/installed.ts'
 import type { Observed } from './draft.ts'
 import { isServed, protocolOf } from './learners/connections-learner.ts'
 import { wordsOf, workingTopics } from './progress.ts'
@@ -44,16 +45,33 @@ const hasPrisma = ({ sources, files }: FoundService): boolean =>
 const hasAdapter = ({ sources, files }: FoundService): boolean =>
   files.some(file => sources.importsOf(file).some(name => name.startsWith('@prisma/adapter-')))
 
+/** These methods of librdkafka's clients block the event loop, in which no virtual time can pass. */
+const BLOCKING_METHODS = ['commitSync', 'commitMessageSync']
+
+export function blockingCallOf({ client, sources, files }: FoundService): Obstacle | undefined {
+  if (!NATIVE_CLIENT.test(client)) return undefined
+  const code = new ProgramCode(sources.project, files)
+  const method = BLOCKING_METHODS.find(name => code.mentions(name))
+  return method === undefined
+    ? undefined
+    : { kind: 'native', name: client, text: `\`${method}\` blocks the event loop` }
+}
+
 /** Detects a native add-on from the source code alone. */
 export function addOnOf(service: FoundService): Obstacle | undefined {
-  if (NATIVE_CLIENT.test(service.client)) return addOn(service.client)
-  return hasPrisma(service) && !hasAdapter(service) ? addOn(PRISMA_ENGINE) : undefined
+  return blockingCallOf(service) ?? (hasPrisma(service) && !hasAdapter(service) ? addOn(PRISMA_ENGINE) : undefined)
 }
 
 /** Returns undefined if records have side effects, because the service then works without whatever is missing. */
 export function obstacleOf(service: FoundService, observed: Observed): Obstacle | undefined {
   if (workingTopics(observed).length > 0) return undefined
   const words = wordsOf(observed)
+  if (words.includes(INSTALL_COMPILERS))
+    return {
+      kind: 'not-installed',
+      name: 'librdkafka',
+      text: `its client needs two compilers for librdkafka. Run \`${INSTALL_COMPILERS}\`, ${AGAIN}`,
+    }
   const [absent] = absentSystems(observed)
   if (absent !== undefined) return system(absent)
   if (/prisma|Cannot find [^\n]*generated/i.test(words) && hasPrisma(service)) {

@@ -5,4 +5,6 @@ export interface Digests {
   /** Over the history of the clients. */
   readonly history: string
   readonly eventCount: number
+  /** The version of the librdkafka module, if one has run. Another version gives other digests. */
+  readonly librdkafka?: string | undefined
 }

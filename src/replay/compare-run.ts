@@ -24,6 +24,8 @@ export type Likeness =
   | 'other-code'
   /** The run was recorded on another platform or version of Node, whose `Math` the user's code may show. */
   | 'other-platform'
+  /** The run was recorded with another version of the librdkafka module. */
+  | 'other-librdkafka'
   /** The same build gave different digests. */
   | 'diverged'
   /** Two runs of the same code gave different results. */
@@ -59,6 +61,8 @@ export async function compareRun(expected: Reproduction, first: TrialResult): Pr
   if (isShipped(workload)) return sameBuild === true ? 'diverged' : 'other-build'
   const second = await runTrial(plan, workload, checkers && { checkers })
   if (outcomeOf(first) !== outcomeOf(second)) return 'unsteady'
+  const modules = [expected.librdkafka, first.digests.librdkafka]
+  if (!modules.includes(undefined) && modules[0] !== modules[1]) return 'other-librdkafka'
   if (sameBuild !== true) return 'other-build'
   if (expected.lacksDigests === true) return 'same'
   return (expected.platform ?? THIS_PLATFORM) === THIS_PLATFORM ? 'other-code' : 'other-platform'

@@ -50,6 +50,8 @@ export interface Reproduction {
   readonly lacksDigests?: boolean
   /** The platform and the version of Node that made the token or the plan file, if it names them. */
   readonly platform?: string | undefined
+  /** As in `Digests`. */
+  readonly librdkafka?: string | undefined
   /** The release that made the token or the plan file, if any did. */
   readonly release: Release | undefined
   /** The expected digest after every 1 024 events, with which a replay finds where it differs. */
@@ -130,6 +132,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
   return {
     name: input,
     platform,
+    librdkafka: digests?.librdkafka,
     file: path,
     release: releaseOfBuild(build),
     realKafka,

@@ -4,6 +4,8 @@
  */
 import { isInPackages } from '../../base/files/native-path.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
+import { buildModules } from '../../service/hosting/node/librdkafka/module/build-modules.ts'
+import { clientsSeenFrom } from '../../service/hosting/node/librdkafka/module/installed.ts'
 import { filesNamedBy, importsPackage, isImportable, isScript } from './named-files.ts'
 import { VITEST_ARGUMENTS } from './plugin-variable.ts'
 
@@ -11,6 +13,7 @@ import { VITEST_ARGUMENTS } from './plugin-variable.ts'
 export interface VitestPlugin {
   readonly name: string
   config(): object
+  configResolved(config: { readonly root: string }): Promise<void>
   transform(this: { addWatchFile(file: string): void }, code: string, id: string): { code: string; map: null } | null
 }
 
@@ -36,6 +39,8 @@ export function kafkaTrial(): VitestPlugin {
       const folder = `${PACKAGE}dist/`.replaceAll('\\', '/').replace(/[$()*+.?[\]^{|}]/g, '\\$&')
       return { test: { server: { deps: { external: [new RegExp(folder)] } } } }
     },
+    // In a test, the build of librdkafka would count towards its timeout.
+    configResolved: ({ root }) => buildModules(clientsSeenFrom(root)),
     transform(code, id) {
       if (!isScript(id) || isInPackages(id) || !importsPackage(code)) return null
       const files = filesNamedBy(id)

@@ -130,6 +130,7 @@ const LIKENESS_NOTES: Readonly<Record<Likeness, string>> = {
   same: '',
   'other-build': ' (other build)',
   'other-platform': ' (other platform or version of Node)',
+  'other-librdkafka': ' (other version of librdkafka)',
   'other-code': ' (your code has changed)',
   diverged: '; ',
   unsteady: '; two runs of it differ: ',

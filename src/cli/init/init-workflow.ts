@@ -4,6 +4,7 @@ import { openProject } from '../../init/project/project.ts'
 import { workflowOf } from '../../init/workflow/workflow.ts'
 import { PGLITE } from '../../service/databases/postgres/pglite/pglite-package.ts'
 import { STORES, storesOf } from '../../service/definition/stores.ts'
+import { clientsOfService } from '../../service/hosting/node/librdkafka/module/build-modules.ts'
 import { listFiles, repositoryOf } from '../../service/hosting/project-files.ts'
 import { commandOf } from '../../service/hosting/workload/command-workload.ts'
 import { hasOwnPackage, loadConfig } from '../../trial/input/load-config.ts'
@@ -49,6 +50,7 @@ export async function initWorkflow(file: string, isNamed: boolean) {
       hasPackage: hasOwnPackage(file),
       packages: services.some(({ definition }) => definition.postgres) ? [PGLITE] : [],
       pglite: usesPglite ? PGLITE : undefined,
+      usesLibrdkafka: all.some(service => clientsOfService(service).length > 0),
     },
   )
   for (const store of new Set(services.flatMap(({ definition }) => storesOf(definition))))

@@ -117,6 +117,10 @@ export function printComparison(expected: Reproduction, replayed: Replayed, outp
   const history = expected.matchesHistory(digests) ? 'is the same' : 'differs'
   if (likeness === 'other-build') output.line(`another build recorded this run; the history ${history}`)
   if (likeness === 'other-code') output.note('your code has changed since this run was recorded')
+  if (likeness === 'other-librdkafka')
+    output.line(
+      `this run differs from the one recorded with librdkafka ${expected.librdkafka}. This is ${digests.librdkafka}`,
+    )
   if (likeness === 'other-platform')
     output.line(
       `this run differs from the one recorded with ${expected.platform}. This is ${THIS_PLATFORM}, whose \`Math\` ` +

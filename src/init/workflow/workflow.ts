@@ -32,6 +32,8 @@ export interface WorkflowRequest {
   readonly packages: readonly string[]
   /** PGlite's package and version, if a service runs on it. */
   readonly pglite?: string | undefined
+  /** A simulated service can load a client that wraps librdkafka. */
+  readonly usesLibrdkafka?: boolean
 }
 
 const REPORTERS = 'pretty,github,junit=reports/results.xml,html=reports/index.html'
@@ -50,6 +52,17 @@ const initdbCache = (pglite: string): WorkflowStep => ({
   uses: 'actions/cache@v5',
   with: { path: '~/.cache/kafka-trial/postgres-*', key: `kafka-trial-${posix.basename(pglite)}` },
 })
+
+/** The key follows the lock files, because a new release of a client or of Kafka Trial may need a new module. */
+const LIBRDKAFKA_CACHE: WorkflowStep = {
+  name: 'Cache the build of librdkafka',
+  uses: 'actions/cache@v5',
+  with: {
+    path: '~/.cache/kafka-trial/librdkafka',
+    key: "kafka-trial-librdkafka-${{ hashFiles('**/package-lock.json', '**/pnpm-lock.yaml', '**/yarn.lock') }}",
+    'restore-keys': 'kafka-trial-librdkafka-',
+  },
+}
 
 /** @returns the text of the file, and a sentence for each thing that the user must add */
 export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text: string; missing: string[] } {
@@ -81,6 +94,7 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
     ...new Map(builds.map(step => [JSON.stringify(step), step])).values(),
     ...(commands.length === 0 ? [] : [NAMESPACES]),
     ...(request.pglite === undefined ? [] : [initdbCache(request.pglite)]),
+    ...(request.usesLibrdkafka === true ? [LIBRDKAFKA_CACHE] : []),
     { ...runIn(here, `${node.trial} run ${flags} ${EXTENT}`), env: { TRIAL_SEED: SEED } },
     {
       uses: 'actions/upload-artifact@v6',

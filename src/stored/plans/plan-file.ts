@@ -58,7 +58,7 @@ const planFileSchema = z.partial(
   z.object({
     build: z.string(),
     platform: z.string(),
-    digests: z.object({ events: z.string(), history: z.string() }),
+    digests: z.object({ events: z.string(), history: z.string(), librdkafka: z.optional(z.string()) }),
     anomaly: text,
     anomalyBits: count,
     unfired: z.array(count),

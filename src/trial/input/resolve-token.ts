@@ -19,8 +19,8 @@ import type { Digests } from '../../plan/digests.ts'
 const eventBitsOf = ({ events }: Pick<Digests, 'events'>): number => Number.parseInt(events.slice(-5), 16)
 const historyBitsOf = ({ history }: Pick<Digests, 'history'>): number => Number.parseInt(history.slice(-3), 16)
 
-/** The plan in a token has one more field, which is as in `PlanFile`. */
-type PinnedPlan = Plan & { readonly unfired?: readonly number[] }
+/** The plan in a token has two more fields, which are as in `PlanFile` and `Digests`. */
+type PinnedPlan = Plan & { readonly unfired?: readonly number[]; readonly librdkafka?: string }
 
 /**
  * With the digests of the run, anybody could test a guess of a secret that it has sent, in a record or in a login. The
@@ -47,7 +47,9 @@ export function tokenOf(
   if (plan.served !== undefined) return undefined
   const operations = withReferences(plan.workload, plan.operations)
   if (holdsCredential(operations)) return undefined
-  const pinned: PinnedPlan = { ...plan, operations, ...(unfired.length > 0 && { unfired }) }
+  const { librdkafka } = digests
+  const further = { ...(unfired.length > 0 && { unfired }), ...(librdkafka !== undefined && { librdkafka }) }
+  const pinned: PinnedPlan = { ...plan, operations, ...further }
   const stored = operations !== plan.operations || knowsSecrets(plan.workload) ? digestsOfPlan(pinned) : digests
   const content = {
     plan: pinned,
@@ -71,6 +73,8 @@ export interface ResolvedToken {
   readonly lacksDigests: boolean
   /** Where the token was made; undefined if it does not say so. */
   readonly platform: string | undefined
+  /** As in `Digests`. */
+  readonly librdkafka?: string | undefined
   /** The release that made the token, if any did. */
   readonly release: Release | undefined
   /** Set for tokens that show an allowed anomaly: returns true for that anomaly. */
@@ -95,7 +99,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   const content = isReleased
     ? { ...(await resolveReleasedToken(text, workloads)), buildBits: undefined, platformBits: 0 }
     : { ...decodeToken(token), token }
-  const { unfired, ...plan }: PinnedPlan = content.plan
+  const { unfired, librdkafka, ...plan }: PinnedPlan = content.plan
   const problem = planProblem(plan)
   if (problem !== undefined)
     throw new TrialError(
@@ -110,6 +114,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   return {
     plan: isReleased ? await withFittingTiming(plan, workloads, runPlan) : plan,
     ...(Array.isArray(unfired) && { unfired }),
+    ...(typeof librdkafka === 'string' && { librdkafka }),
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
     lacksDigests: eventBitsOf(ofPlan) === eventBits && historyBitsOf(ofPlan) === historyBits,

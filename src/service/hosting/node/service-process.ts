@@ -14,6 +14,7 @@ import { lazy, partsOf } from './builtins/parts.ts'
 import { refuseAddOn } from './builtins/refuse.ts'
 import { scopeOf } from './builtins/scope.ts'
 import { Incarnation } from './incarnation.ts'
+import { librdkafkaBindings } from './librdkafka/modules.ts'
 import { consumerHooks, CONSUMERS_MODULE } from './modules/kafkajs-consumers.ts'
 import { KafkajsSends, SENDS_MODULE } from './modules/kafkajs-sends.ts'
 import { ModuleLoader } from './modules/module-loader.ts'
@@ -63,7 +64,7 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     globals: bindings,
     importerAt: file => dynamicCodeOf(bindings.scope).importerAt(file),
     builtin,
-    addOn: sqlite.addOn,
+    addOn: (id, from) => sqlite.addOn(id, from) ?? librdkafkaBindings(incarnation, { ...parts, ...options }, id, from),
     refuse: (name, member) => refuseAddOn(incarnation, name, member),
     cwd: parts.process.cwd,
     mounts: incarnation.mounts,

@@ -38,7 +38,7 @@ export function librdkafkaBindings(incarnation: Incarnation, parts: ProcessParts
     librdkafkaVersion: client.librdkafkaVersion,
     methods: methods.get(client)!,
     program(): Program {
-      const program = programFor(client, host)
+      const program = programFor(client, incarnation)
       const { trial } = incarnation.surroundings
       usedByTrial.set(trial, (usedByTrial.get(trial) ?? new Set<string>()).add(client.moduleVersion))
       return program
@@ -47,26 +47,35 @@ export function librdkafkaBindings(incarnation: Incarnation, parts: ProcessParts
   return () => () => addOnOf(source, host)
 }
 
-function programFor(client: WrappingClient, host: Host): Program {
-  const what = `the librdkafka of ${client.name}`
-  if (!client.hasSource) host.refuse(`${what} without its source in deps/librdkafka`, `install the package again`)
+function programFor(client: WrappingClient, incarnation: Incarnation): Program {
+  const { name } = client
+  if (!client.hasSource) refuse(incarnation, `${name} lacks the source in its folder deps/librdkafka: install it again`)
   const file = client.moduleFile
   if (!programs.has(file) && !existsSync(file)) {
-    if (client.compilers() === undefined) host.refuse(`${what} without its compilers`, `run \`${INSTALL_COMPILERS}\``)
-    host.refuse(`${what} through another package`, `make it a dependency of the service, or ${AS_COMMAND}`)
+    const advice =
+      client.compilers() === undefined
+        ? `run \`${INSTALL_COMPILERS}\``
+        : 'add it to the dependencies of the service itself'
+    refuse(incarnation, `the librdkafka of ${name} is not yet compiled for the simulation: ${advice}`)
   }
   if (!programs.has(file)) programs.set(file, programOf(readFileSync(file)))
   return programs.get(file)!
 }
 
+/** The service may catch an error and go on, so the trial is told as well. */
+function makeUnknown(incarnation: Incarnation, sentence: string): void {
+  incarnation.requireAlive()
+  incarnation.surroundings.wrote(sentence)
+  incarnation.surroundings.refused?.(sentence)
+}
+
+function refuse(incarnation: Incarnation, sentence: string): never {
+  makeUnknown(incarnation, sentence)
+  throw Object.assign(new Error(sentence), { code: 'ERR_NOT_SIMULATED' })
+}
+
 function hostOf(incarnation: Incarnation, { net, process, environment }: ProcessParts): Host {
-  const { env, surroundings } = incarnation
-  /** The service may catch the error and go on, so the trial is told as well. */
-  const giveUp = (sentence: string): void => {
-    incarnation.requireAlive()
-    surroundings.wrote(sentence)
-    surroundings.refused?.(sentence)
-  }
+  const { env } = incarnation
   return {
     poolSize: Number.parseInt(environment['UV_THREADPOOL_SIZE'] ?? String(POOL_SIZE)) || 1,
     // librdkafka reads its clock far more often than the simulator allows at one instant. threads.c ends its loops.
@@ -82,12 +91,11 @@ function hostOf(incarnation: Incarnation, { net, process, environment }: Process
       const line = lineOnStack()
       const path = line && withSlashes(relative(PROJECT, incarnation.mounts.seen(line.path)))
       const who = line === undefined ? 'The service' : `${path}:${line.line}`
-      const sentence = `${who} asked for ${what}, which the simulation does not offer: ${instead}`
-      giveUp(sentence)
-      throw Object.assign(new Error(sentence), { code: 'ERR_NOT_SIMULATED' })
+      return refuse(incarnation, `${who} asked for ${what}, which the simulation does not offer: ${instead}`)
     },
     abort(reason) {
-      giveUp(`librdkafka has crashed in the simulation (${reason}). To see whether it does natively, ${AS_COMMAND}`)
+      const advice = `to see whether the native library does too, ${AS_COMMAND}`
+      makeUnknown(incarnation, `librdkafka has crashed in the simulation (${reason}): ${advice}`)
       return incarnation.die('killed by SIGABRT')
     },
   }

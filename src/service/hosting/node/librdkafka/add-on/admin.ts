@@ -144,7 +144,11 @@ export class AdminClient extends Client {
       return this[CONNECTION].now('listConsumerGroupOffsets', work)
     })
     const fields = fieldsOf(given)
-    const stable = valueOption(library, rd.AdminOptions_set_require_stable_offsets, fields['requireStableOffsets'] === true)
+    const stable = valueOption(
+      library,
+      rd.AdminOptions_set_require_stable_offsets,
+      fields['requireStableOffsets'] === true,
+    )
     const send = sendingArray(library, rd.ListConsumerGroupOffsets, elements, rd.ListConsumerGroupOffsets_destroy)
     return this.#query(done, fields, [stable], send, results.groupOffsets)
   }

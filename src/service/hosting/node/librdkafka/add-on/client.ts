@@ -55,7 +55,8 @@ export class Client {
     const connection = this[CONNECTION]
     const { rd, memory, threads } = connection.library
     const { topic, allTopics, timeout } = isObject(options) ? options : ({} as Record<string, unknown>)
-    const [name, timeoutMs] = [textOf(topic), integerOr(timeout, METADATA_TIMEOUT_MS)]
+    const name = textOf(topic)
+    const timeoutMs = integerOr(timeout, METADATA_TIMEOUT_MS)
     function* fetch(handle: number): Work<Outcome> {
       const only = name === '' ? 0 : yield* call(rd.topic_new, handle, memory.string(name), 0)
       const code = yield* call(rd.metadata, handle, Number(allTopics !== false), only, threads.scratch, timeoutMs)
@@ -177,7 +178,12 @@ export const watermarksOf = ({ library: { memory, threads } }: Connection) => ({
 })
 
 /** Returns the work of a call that fills in a list of partitions. */
-export function listQuery(connection: Connection, query: CFunction, partitions: readonly Partition[], timeout: unknown) {
+export function listQuery(
+  connection: Connection,
+  query: CFunction,
+  partitions: readonly Partition[],
+  timeout: unknown,
+) {
   const timeoutMs = Number(timeout)
   return (handle: number): Work<Outcome> =>
     withList(connection.library, partitions, function* (list) {

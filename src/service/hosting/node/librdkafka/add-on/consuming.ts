@@ -40,7 +40,7 @@ function polledOf({ library }: Connection, message: number): Polled {
 export function* consume(connection: Connection, count: number, timeoutMs: number, waitsOnce: boolean): Work<Outcome> {
   const records: object[] = []
   const ends: object[] = []
-  for (let waitMs = timeoutMs; records.length < count; ) {
+  for (let waitMs = timeoutMs; records.length < count;) {
     const polled = yield* poll(connection, waitMs)
     if (polled.kind === 'error' && records.length === 0) return [polled.error]
     if (polled.kind === 'error' || polled.kind === 'timeout') break

@@ -10,4 +10,3 @@ export interface Library extends Machine {
   /** The number of a client is its index plus one. */
   readonly clients: Events[]
 }
-

@@ -134,7 +134,11 @@ export class Producer extends Client {
     })
   }
 
-  #withTimeout(name: `${'commit' | 'abort'}_transaction` | 'init_transactions', timeoutMs: unknown, done: unknown): null {
+  #withTimeout(
+    name: `${'commit' | 'abort'}_transaction` | 'init_transactions',
+    timeoutMs: unknown,
+    done: unknown,
+  ): null {
     checkTimeout(timeoutMs, done)
     return this.#inTransaction(done, handle => call(this[CONNECTION].library.rd[name], handle, timeoutMs as number))
   }
@@ -185,12 +189,14 @@ function* produce({ rd, glue, memory }: Library, handle: number, record: Produce
   const { topic, partition, value, key, timestamp } = record
   const headers = rd.headers_new(record.headers.length)
   for (const [name, content] of record.headers) {
-    const [nameAt, contentAt] = [memory.put(Buffer.from(name)), memory.put(content)]
+    const nameAt = memory.put(Buffer.from(name))
+    const contentAt = memory.put(content)
     rd.header_add(headers, nameAt, -1, contentAt, content.length)
     memory.free(nameAt)
     memory.free(contentAt)
   }
-  const [valueAt, keyAt] = [value ? memory.put(value) : 0, key ? memory.put(key) : 0]
+  const valueAt = value ? memory.put(value) : 0
+  const keyAt = key ? memory.put(key) : 0
   const given = [partition, valueAt, value?.length ?? 0, keyAt, key?.length ?? 0, timestamp, headers, opaque]
   const code = yield* call(glue.trial_produce, handle, memory.string(topic), ...given)
   memory.free(valueAt)

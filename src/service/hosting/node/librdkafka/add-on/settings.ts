@@ -31,9 +31,15 @@ export function withSimulatedSecurity(entries: Entries): Entries {
 }
 
 /** Returns librdkafka's message for the first setting that it refuses. */
-function* apply({ memory, threads }: Library, set: CFunction, conf: number, entries: Entries): Work<string | undefined> {
+function* apply(
+  { memory, threads }: Library,
+  set: CFunction,
+  conf: number,
+  entries: Entries,
+): Work<string | undefined> {
   for (const [key, value] of entries) {
-    if ((yield* call(set, conf, memory.string(key), memory.string(value), threads.scratch, SCRATCH_BYTES)) === 0) continue
+    if ((yield* call(set, conf, memory.string(key), memory.string(value), threads.scratch, SCRATCH_BYTES)) === 0)
+      continue
     const problem = memory.text(threads.scratch)
     if (!OF_SECURITY.test(key) || !problem.includes('not supported in this build')) return problem
   }
@@ -53,7 +59,8 @@ export function* newConf(library: Library, global: Entries, ofTopics: Entries | 
 }
 
 export function* settingOf({ rd, memory, threads }: Library, conf: number, key: string): Work<string> {
-  const [sizeAt, textAt] = [threads.scratch, threads.scratch + 4]
+  const sizeAt = threads.scratch
+  const textAt = sizeAt + 4
   memory.setInt(sizeAt, SCRATCH_BYTES - 4)
   memory.setInt(textAt, 0)
   yield* call(rd.conf_get, conf, memory.string(key), textAt, sizeAt)

@@ -120,9 +120,18 @@ export class Sockets {
         file.isWritable = true
       }),
     )
-    socket.on('data', changes<Buffer>(chunk => file.received.push(chunk)))
-    socket.on('end', changes(() => (file.hasEnded = true)))
-    socket.on('error', changes<NodeJS.ErrnoException>(({ code }) => (file.errno = errnoOf(code))))
+    socket.on(
+      'data',
+      changes<Buffer>(chunk => file.received.push(chunk)),
+    )
+    socket.on(
+      'end',
+      changes(() => (file.hasEnded = true)),
+    )
+    socket.on(
+      'error',
+      changes<NodeJS.ErrnoException>(({ code }) => (file.errno = errnoOf(code))),
+    )
   }
 
   private changed({ poller }: File): void {
@@ -154,7 +163,7 @@ function receive({ received, errno, hasEnded }: File, pieces: readonly Buffer[])
   if (received.length === 0) return errno !== 0 ? -errno : hasEnded ? 0 : -ERRNO.EAGAIN
   let total = 0
   for (const piece of pieces) {
-    for (let filled = 0; filled < piece.length && received.length > 0; ) {
+    for (let filled = 0; filled < piece.length && received.length > 0;) {
       const chunk = received[0]!
       const size = chunk.copy(piece, filled)
       if (size === chunk.length) received.shift()

@@ -32,7 +32,11 @@ interface Tree {
 }
 
 type Output = (bytes: Uint8Array | null) => void
-type RunClang = (args: string[] | null, files: Tree, options: { stderr?: Output; fetchProgress?(): void }) => Promise<Tree>
+type RunClang = (
+  args: string[] | null,
+  files: Tree,
+  options: { stderr?: Output; fetchProgress?(): void },
+) => Promise<Tree>
 
 /** Its message is the compiler's first error. */
 export class CompileError extends Error {}

@@ -9,13 +9,22 @@ export const COMPILERS = { '@yowasp/clang': '22.0.0-git20695-13', binaryen: '132
 const EMULATED = ['signal', 'getpid', 'process-clocks']
 
 export const COMPILE_FLAGS = [
-  ...['-O1', '-w', '-std=gnu11', '-D_GNU_SOURCE', '-Iinclude', '-Isrc', '-include', 'glue/posix.h'],
+  '-O1',
+  '-w',
+  '-std=gnu11',
+  '-D_GNU_SOURCE',
+  '-Iinclude',
+  '-Isrc',
+  '-include',
+  'glue/posix.h',
   ...EMULATED.map(name => `-D_WASI_EMULATED_${name.toUpperCase().replace('-', '_')}`),
 ]
 
 /** An older librdkafka lacks the functions that its client does not call, and the mock cluster stays undefined. */
 export const LINK_FLAGS = [
-  ...['-mexec-model=reactor', '-Wl,--allow-undefined', '-Wl,--strip-debug'],
+  '-mexec-model=reactor',
+  '-Wl,--allow-undefined',
+  '-Wl,--strip-debug',
   ...EMULATED.map(name => `-lwasi-emulated-${name}`),
   ...['malloc', 'free', '__stack_pointer'].map(name => `-Wl,--export=${name}`),
   ...FUNCTIONS.map(name => `-Wl,--export-if-defined=${PREFIX}${name}`),

@@ -15,14 +15,33 @@ const LEFT_OUT =
 
 /** posix.h declares what librdkafka uses of these. */
 const EMPTY_HEADERS = [
-  ...['threads.h', 'pthread.h', 'netdb.h', 'zlib.h', 'openssl/evp.h'],
-  ...['sys/socket.h', 'sys/wait.h', 'netinet/in.h', 'netinet/tcp.h', 'arpa/inet.h'],
+  'threads.h',
+  'pthread.h',
+  'netdb.h',
+  'zlib.h',
+  'openssl/evp.h',
+  'sys/socket.h',
+  'sys/wait.h',
+  'netinet/in.h',
+  'netinet/tcp.h',
+  'arpa/inet.h',
 ]
 
 const FEATURES = [
-  ...['WITH_C11THREADS', 'WITH_SNAPPY', 'WITH_ZLIB', 'WITH_ZSTD', 'WITH_SASL_OAUTHBEARER'],
-  ...['HAVE_REGEX', 'HAVE_STRNDUP', 'HAVE_RAND_R', 'HAVE_STRCASESTR', 'HAVE_GETENTROPY'],
-  ...['HAVE_ATOMICS_32', 'HAVE_ATOMICS_32_ATOMIC', 'HAVE_ATOMICS_64', 'HAVE_ATOMICS_64_ATOMIC'],
+  'WITH_C11THREADS',
+  'WITH_SNAPPY',
+  'WITH_ZLIB',
+  'WITH_ZSTD',
+  'WITH_SASL_OAUTHBEARER',
+  'HAVE_REGEX',
+  'HAVE_STRNDUP',
+  'HAVE_RAND_R',
+  'HAVE_STRCASESTR',
+  'HAVE_GETENTROPY',
+  'HAVE_ATOMICS_32',
+  'HAVE_ATOMICS_32_ATOMIC',
+  'HAVE_ATOMICS_64',
+  'HAVE_ATOMICS_64_ATOMIC',
 ]
 
 /** Takes the place of the file that librdkafka's `configure` writes. */

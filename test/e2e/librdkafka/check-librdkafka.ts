@@ -1,0 +1,123 @@
+/**
+ * `npm run test:e2e -- librdkafka`: the clients that wrap librdkafka run in the simulation, where bugs are found and
+ * correct programs pass, and generated programs get the same results from our add-on as from the native one.
+ */
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { Command, Option } from 'commander'
+import { check, counts } from '../../../scripts/check-report.ts'
+import { cacheFolder } from '../../../src/base/files/cache-folder.ts'
+import { buildModules } from '../../../src/service/hosting/node/librdkafka/module/build-modules.ts'
+import { clientAt, COMPILER_PACKAGES } from '../../../src/service/hosting/node/librdkafka/module/installed.ts'
+import { campaign, expectValid, trial } from '../stores/projects.ts'
+
+const HERE = fileURLToPath(new URL('.', import.meta.url))
+const ROOT = join(HERE, '../../..')
+const PARTS = ['trials', 'native']
+/** The oldest and the newest release of each client that the manual names. */
+const RELEASES = [
+  '@confluentinc/kafka-javascript@1.9.1',
+  '@confluentinc/kafka-javascript@1.11.1',
+  'node-rdkafka@3.0.0',
+  'node-rdkafka@3.6.1',
+]
+
+const options = new Command('check-librdkafka')
+  .description("do Confluent's client and node-rdkafka behave in the simulation as they do natively?")
+  .option('--only <RELEASE...>', 'packages with their versions', RELEASES)
+  .addOption(new Option('--parts <NAME...>', '`native` compiles the native add-on').choices(PARTS).default(['trials']))
+  .option('--seeds <N>', 'trials of the correct wallet', '30')
+  .option('--programs <N>', 'generated programs', '200')
+  .option('--seed <N>', 'seed of the generated programs', process.env['TEST_SEED'] ?? '1')
+  .option('--if-cached', 'leave out each release whose module is not built yet')
+  .option('--folder <DIR>', 'install the packages here, and keep them')
+  .parse()
+  .opts<{ only: string[]; parts: string[]; seeds: string; programs: string; seed: string; ifCached?: true; folder?: string }>()
+
+const top = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial-librdkafka-')))
+const npm = (cwd: string, ...words: string[]) => execFileSync('npm', [...words, '--silent'], { cwd, stdio: 'inherit' })
+
+function install(folder: string, packages: readonly string[]): void {
+  mkdirSync(folder, { recursive: true })
+  if (existsSync(join(folder, 'package-lock.json'))) return
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ private: true, type: 'module' }))
+  npm(folder, 'install', '--ignore-scripts', '--no-audit', '--no-fund', '--save-exact', ...packages)
+}
+
+async function finds(cwd: string, workload: string, anomaly: string): Promise<string> {
+  const { failures, trials } = await campaign(cwd, [workload, '--seed', '1', '--jobs', '1', '--shrink-budget', '0'])
+  const [failure] = failures as readonly ((typeof failures)[number] & { readonly token: string })[]
+  if (failure?.anomaly !== anomaly) throw new Error(`${anomaly} was not found, but ${JSON.stringify(failures)}`)
+  const { code, stdout, stderr } = await trial(cwd, ['replay', failure.token])
+  if (code !== 1 || /has changed|differs/.test(stdout + stderr)) throw new Error(`its replay says: ${stdout}${stderr}`)
+  return `${anomaly} within ${trials} trials, and again in its replay`
+}
+
+async function passes(cwd: string, workload: string, seeds: string, ...flags: string[]): Promise<string> {
+  expectValid(await campaign(cwd, [workload, '--seed', '1', '--jobs', '1', '--seeds', seeds, ...flags]), Number(seeds))
+  return `${seeds} trials pass`
+}
+
+async function isUnknown(cwd: string): Promise<string> {
+  const { undecided, valid, invalid } = await campaign(cwd, ['blocking', '--seed', '1', '--seeds', '1', '--jobs', '1'])
+  const reason = undecided[0]?.reason ?? ''
+  if (valid + invalid > 0 || !/copier\.cjs:\d+ asked for `commitSync`/.test(reason)) throw new Error(`not so: ${reason}`)
+  return reason
+}
+
+async function transcriptOf(cwd: string, name: string, preloads: readonly string[]): Promise<readonly string[]> {
+  const file = join(cwd, `${name}.txt`)
+  rmSync(file, { force: true })
+  const imports = preloads.flatMap(path => ['--import', pathToFileURL(path).href])
+  const command = [process.execPath, ...imports, 'transcript.cjs', options.seed, options.programs, file]
+  const { stdout, stderr } = await trial(cwd, ['serve', '-q', '--port', '0', '--', ...command])
+  if (!existsSync(file)) throw new Error(`the programs have failed with the ${name} add-on: ${stdout}${stderr}`)
+  return readFileSync(file, 'utf8').trimEnd().split('\n')
+}
+
+async function agrees(cwd: string, client: string): Promise<string> {
+  if (!existsSync(join(cwd, 'node_modules', client, 'build/Release'))) npm(cwd, 'rebuild', client)
+  const [native, own] = await Promise.all([
+    transcriptOf(cwd, 'native', []),
+    transcriptOf(cwd, 'simulated', [join(ROOT, 'scripts/run-typescript.mjs'), join(HERE, 'real-time.ts')]),
+  ])
+  const different = native.flatMap((line, index) => (line === own[index] ? [] : [`${line}\n${own[index]}`]))
+  const text = `${native.length - different.length} of ${native.length} results of ${options.programs} programs are equal`
+  if (different.length > 0) throw new Error(`${text}; the first others, native and simulated:\n${different.slice(0, 3).join('\n')}`)
+  return text
+}
+
+async function checkRelease(release: string): Promise<void> {
+  const name = release.slice(0, release.lastIndexOf('@'))
+  const cwd = join(top, release.replace(/\W+/g, '-').replace(/^-/, ''))
+  install(cwd, [release])
+  const client = clientAt(join(cwd, 'node_modules', name))!
+  if (!existsSync(client.moduleFile)) {
+    if (options.ifCached) return console.log(`skipped       ${release}: its module is not built`)
+    install(top, COMPILER_PACKAGES)
+    if (!(await check(`${release} compiles`, () => buildModules([client]).then(() => client.moduleVersion)))) return
+  }
+  cpSync(join(HERE, 'project'), cwd, { recursive: true })
+  for (const [own, target] of [['kafka-trial', ROOT], ['fast-check', join(ROOT, 'node_modules/fast-check')]] as const) {
+    rmSync(join(cwd, 'node_modules', own), { force: true })
+    symlinkSync(target, join(cwd, 'node_modules', own), 'dir')
+  }
+  process.env['CLIENT'] = name
+  if (options.parts.includes('native')) await check(`${release}, native`, () => agrees(cwd, name))
+  if (!options.parts.includes('trials')) return
+  await check(`${release}, wallet`, () => finds(cwd, 'wallet', 'nonlinearizable'))
+  await check(`${release}, fixed wallet`, () => passes(cwd, 'fixed-wallet', options.seeds))
+  await check(`${release}, commit before the write`, () => finds(cwd, 'commit-first', 'never-handled'))
+  await check(`${release}, commitSync`, () => isUnknown(cwd))
+  for (const login of ['scram', 'oauth']) await check(`${release}, ${login}`, () => passes(cwd, login, '1', '--faults', 'none'))
+}
+
+// Each program waits for records on a thread of its own.
+process.env['UV_THREADPOOL_SIZE'] = '64'
+if (options.ifCached && !existsSync(join(cacheFolder(), 'librdkafka'))) console.log('skipped       no module is built')
+else for (const release of options.only) await checkRelease(release)
+if (options.folder === undefined) rmSync(top, { recursive: true, force: true })
+process.exitCode = counts.failed > 0 ? 1 : 0

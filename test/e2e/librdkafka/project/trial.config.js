@@ -1,0 +1,42 @@
+/** The programs of the check `librdkafka`, for the client that `CLIENT` names. */
+import * as fc from 'fast-check'
+import { defineConfig, defineService } from 'kafka-trial'
+
+const { CLIENT } = process.env
+const add = fc.integer({ min: 1, max: 100 }).map(value => ({ f: 'add', value }))
+
+const wallet = (name, env) =>
+  defineService({
+    name,
+    entry: './wallet.cjs',
+    env: { CLIENT, ...env },
+    writes: [{ name: 'deposits', partitions: 1 }],
+    generator: fc.oneof(fc.constant({ f: 'read' }), add),
+    finalOperations: [{ f: 'read' }],
+    checkers: [{ name: 'linearizable', model: 'counter' }],
+  })
+
+const copier = (name, env) =>
+  defineService({
+    name,
+    entry: './copier.cjs',
+    env: { CLIENT, ...env },
+    feeds: [{ name: 'orders', value: id => ({ orderId: id }) }],
+    sinks: { 'topic invoices': { allowed: ['handled-twice'] } },
+  })
+
+const login = (mechanism, more) => ({
+  SETTINGS: JSON.stringify({ 'security.protocol': 'sasl_ssl', 'sasl.mechanisms': mechanism, ...more }),
+})
+
+export default defineConfig({
+  run: { maxFailures: 1 },
+  workloads: [
+    wallet('wallet'),
+    wallet('fixed-wallet', { FIXED: '1' }),
+    copier('commit-first', { STYLE: 'commit-first' }),
+    copier('blocking', { STYLE: 'blocking' }),
+    copier('scram', login('SCRAM-SHA-512', { 'sasl.username': 'a', 'sasl.password': 'b', 'ssl.ca.location': 'ca.pem' })),
+    copier('oauth', login('OAUTHBEARER')),
+  ],
+})
