@@ -18,6 +18,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   browser: 'scripts/check-browser.mjs',
   clients: 'scripts/check-clients.mjs',
   libraries: 'test/e2e/libraries/check-libraries.ts',
+  librdkafka: 'test/e2e/librdkafka/check-librdkafka.ts',
   fleet: 'test/e2e/fleet/check-fleet.ts',
   outbox: 'test/e2e/postgres/check-outbox.ts',
   stores: 'test/e2e/stores/check-stores.ts',

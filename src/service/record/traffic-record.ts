@@ -88,9 +88,10 @@ export type Sight =
   | 'no abort marker'
   | 'retry to another partition'
   | 'join timed out'
+  | 'offsets not fetched again'
 
 export interface InstalledClient {
-  readonly name: 'kafkajs' | '@platformatic/kafka'
+  readonly name: 'kafkajs' | '@platformatic/kafka' | '@confluentinc/kafka-javascript' | 'node-rdkafka'
   readonly version: string
 }
 

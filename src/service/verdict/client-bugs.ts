@@ -19,6 +19,15 @@ interface KnownFault {
 
 const PLATFORMATIC = 'https://github.com/platformatic/kafka'
 
+const OF_LIBRDKAFKA: readonly KnownFault[] = [
+  {
+    sight: 'offsets not fetched again',
+    text: "never fetches a partition if the group's coordinator has moved when librdkafka asks for its committed offset",
+    link: 'https://github.com/confluentinc/librdkafka/issues/5586',
+    mayCause: ['no-progress'],
+  },
+]
+
 const KNOWN_FAULTS: Readonly<Record<InstalledClient['name'], readonly KnownFault[]>> = {
   kafkajs: [
     {
@@ -76,6 +85,8 @@ const KNOWN_FAULTS: Readonly<Record<InstalledClient['name'], readonly KnownFault
       mayCause: ['no-progress'],
     },
   ],
+  '@confluentinc/kafka-javascript': OF_LIBRDKAFKA,
+  'node-rdkafka': OF_LIBRDKAFKA,
 }
 
 interface SeenFault extends KnownFault {
@@ -91,10 +102,12 @@ export class ClientBugs {
 
   constructor(seen: SeenOfClients) {
     this.seen = seen
-    this.faults = [...seen.sights].flatMap(([program, sights]) =>
+    const wasSeen = (program: string, sight: Sight): boolean =>
+      seen.sights.get(program)?.has(sight) || seen.blockages.some(one => one.program === program && one.sight === sight)
+    this.faults = [...new Set([...seen.sights.keys(), ...seen.installed.keys()])].flatMap(program =>
       (seen.installed.get(program) ?? []).flatMap(({ name, version }) =>
         KNOWN_FAULTS[name].flatMap(fault =>
-          sights.has(fault.sight) ? [{ ...fault, program, client: `${name} ${version}` }] : [],
+          wasSeen(program, fault.sight) ? [{ ...fault, program, client: `${name} ${version}` }] : [],
         ),
       ),
     )

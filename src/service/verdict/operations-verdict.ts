@@ -106,7 +106,9 @@ function checkOperations(
     { ...checked, ...(risks.length > 0 && { risks }) },
     isStalled ? undefined : (recovery.incomplete ?? reasonIn(ofCheckers)),
   )
-  const trusted = unsupported === undefined || own.verdict === 'valid' ? own : untrusted(own, unsupported)
+  // A client may do without an unsupported request. But after a refused call, a program is not the one in production.
+  const passesDespiteIt = own.verdict === 'valid' && activity.refusal === undefined
+  const trusted = unsupported === undefined || passesDespiteIt ? own : untrusted(own, unsupported)
   return ofInput === undefined ? trusted : joined(ofInput, trusted)
 }
 

@@ -35,7 +35,15 @@ const options = new Command('check-librdkafka')
   .option('--if-cached', 'leave out each release whose module is not built yet')
   .option('--folder <DIR>', 'install the packages here, and keep them')
   .parse()
-  .opts<{ only: string[]; parts: string[]; seeds: string; programs: string; seed: string; ifCached?: true; folder?: string }>()
+  .opts<{
+    only: string[]
+    parts: string[]
+    seeds: string
+    programs: string
+    seed: string
+    ifCached?: true
+    folder?: string
+  }>()
 
 const top = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial-librdkafka-')))
 const npm = (cwd: string, ...words: string[]) => execFileSync('npm', [...words, '--silent'], { cwd, stdio: 'inherit' })
@@ -64,7 +72,8 @@ async function passes(cwd: string, workload: string, seeds: string, ...flags: st
 async function isUnknown(cwd: string): Promise<string> {
   const { undecided, valid, invalid } = await campaign(cwd, ['blocking', '--seed', '1', '--seeds', '1', '--jobs', '1'])
   const reason = undecided[0]?.reason ?? ''
-  if (valid + invalid > 0 || !/copier\.cjs:\d+ asked for `commitSync`/.test(reason)) throw new Error(`not so: ${reason}`)
+  if (valid + invalid > 0 || !/copier\.cjs:\d+ asked for `commitSync`/.test(reason))
+    throw new Error(`not so: ${reason}`)
   return reason
 }
 
@@ -86,7 +95,8 @@ async function agrees(cwd: string, client: string): Promise<string> {
   ])
   const different = native.flatMap((line, index) => (line === own[index] ? [] : [`${line}\n${own[index]}`]))
   const text = `${native.length - different.length} of ${native.length} results of ${options.programs} programs are equal`
-  if (different.length > 0) throw new Error(`${text}; the first others, native and simulated:\n${different.slice(0, 3).join('\n')}`)
+  if (different.length > 0)
+    throw new Error(`${text}; the first others, native and simulated:\n${different.slice(0, 3).join('\n')}`)
   return text
 }
 
@@ -101,7 +111,10 @@ async function checkRelease(release: string): Promise<void> {
     if (!(await check(`${release} compiles`, () => buildModules([client]).then(() => client.moduleVersion)))) return
   }
   cpSync(join(HERE, 'project'), cwd, { recursive: true })
-  for (const [own, target] of [['kafka-trial', ROOT], ['fast-check', join(ROOT, 'node_modules/fast-check')]] as const) {
+  for (const [own, target] of [
+    ['kafka-trial', ROOT],
+    ['fast-check', join(ROOT, 'node_modules/fast-check')],
+  ] as const) {
     rmSync(join(cwd, 'node_modules', own), { force: true })
     symlinkSync(target, join(cwd, 'node_modules', own), 'dir')
   }
@@ -112,7 +125,8 @@ async function checkRelease(release: string): Promise<void> {
   await check(`${release}, fixed wallet`, () => passes(cwd, 'fixed-wallet', options.seeds))
   await check(`${release}, commit before the write`, () => finds(cwd, 'commit-first', 'never-handled'))
   await check(`${release}, commitSync`, () => isUnknown(cwd))
-  for (const login of ['scram', 'oauth']) await check(`${release}, ${login}`, () => passes(cwd, login, '1', '--faults', 'none'))
+  for (const login of ['scram', 'oauth'])
+    await check(`${release}, ${login}`, () => passes(cwd, login, '1', '--faults', 'none'))
 }
 
 // Each program waits for records on a thread of its own.
@@ -120,4 +134,5 @@ process.env['UV_THREADPOOL_SIZE'] = '64'
 if (options.ifCached && !existsSync(join(cacheFolder(), 'librdkafka'))) console.log('skipped       no module is built')
 else for (const release of options.only) await checkRelease(release)
 if (options.folder === undefined) rmSync(top, { recursive: true, force: true })
-process.exitCode = counts.failed > 0 ? 1 : 0
+console.log(`${counts.passed} checks passed, ${counts.failed} failed`)
+process.exitCode = counts.failed === 0 ? 0 : 1

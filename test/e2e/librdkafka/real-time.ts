@@ -26,7 +26,11 @@ const host: Host = {
     if (delay <= 0) return { cancel: clearImmediate.bind(undefined, setImmediate(code)) }
     return { cancel: clearTimeout.bind(undefined, setTimeout(code, Math.ceil(delay / 1_000)).unref()) }
   },
-  hold: () => clearInterval.bind(undefined, setInterval(() => {}, 2 ** 30)),
+  hold: () =>
+    clearInterval.bind(
+      undefined,
+      setInterval(() => {}, 2 ** 30),
+    ),
   context: () => AsyncResource.bind((code: () => void) => code()),
   connect: (name, port) => connect({ host: name, port, noDelay: true, allowHalfOpen: true }),
   write: text => void process.stderr.write(text),

@@ -1,7 +1,7 @@
 /** Finds the Kafka client libraries that a project has installed, and the compression codecs that they read. */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { CompressionType } from '../../../base/compression-type.ts'
+import { COMPRESSION_TYPES, type CompressionType } from '../../../base/compression-type.ts'
 import { decodeLeniently } from '../../../base/files/file-text.ts'
 import type { InstalledClient } from '../../record/traffic-record.ts'
 
@@ -12,6 +12,8 @@ const CODECS: Readonly<Record<InstalledClient['name'], (entry: string) => readon
       ? ['none', 'gzip', 'snappy']
       : ['none', 'gzip'],
   '@platformatic/kafka': codecsOfPlatformatic,
+  '@confluentinc/kafka-javascript': () => COMPRESSION_TYPES,
+  'node-rdkafka': () => COMPRESSION_TYPES,
 }
 
 /** The error of @platformatic/kafka at a marker that it does not expect. */

@@ -4,6 +4,7 @@
  */
 import type { SilentConnection } from '../../../../checkers/contract.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
+import { FailedOffsetFetches } from './failed-offset-fetches.ts'
 
 /** A consumer that works fetches each of its partitions more often than this. */
 const FETCH_WITHIN_US = msToUs(5_000)
@@ -19,6 +20,7 @@ export type Blockage =
     }
   /** Here `logs` are the logs that the program was fetching when its client failed. */
   | { readonly sight: 'abort marker'; readonly program: string; readonly logs: ReadonlySet<string> }
+  | { readonly sight: 'offsets not fetched again'; readonly program: string; readonly logs: ReadonlySet<string> }
 
 export interface UnreadPartition {
   readonly log: string
@@ -44,6 +46,7 @@ interface Reading {
 }
 
 export class Blockages {
+  readonly offsetFetches = new FailedOffsetFetches()
   private readonly silent: Blockage[] = []
   /** The progress of fetching, by program and log. */
   private readonly readings = new Map<string, Map<string, Reading>>()
@@ -53,7 +56,12 @@ export class Blockages {
       const logs = [...readings].flatMap(([log, { failedAt }]) => (failedAt === undefined ? [] : [log]))
       return logs.length === 0 ? [] : [{ sight: 'abort marker', program, logs: new Set(logs) }]
     })
-    return [...this.silent, ...atMarkers]
+    const withoutOffsets = [...this.offsetFetches.lasting].map(([program, logs]): Blockage => ({
+      sight: 'offsets not fetched again',
+      program,
+      logs,
+    }))
+    return [...this.silent, ...atMarkers, ...withoutOffsets]
   }
 
   fetches(program: string, log: string, offset: number, now: Micros): void {
@@ -88,7 +96,7 @@ export function blockagesBehind<B extends Blockage>(
   const parts = [
     ...stall.unread.flatMap(({ log, programs }) =>
       programs.length === 0
-        ? [blockages.filter(({ logs }) => logs === undefined)]
+        ? [blockages.filter(({ logs }) => logs?.has(log) ?? true)]
         : programs.map(program => of(program).filter(({ logs }) => logs?.has(log) ?? true)),
     ),
     ...stall.failedPrograms.map(of),

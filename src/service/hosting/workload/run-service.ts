@@ -156,7 +156,12 @@ export function* runService(runtime: ServiceRuntime, context: HostContext, progr
   activity.starts(env.node, program.name, env.now())
   const surroundings = runState.feeds!
   const observed = observeService(runtime, context, program.root, traffic.account.readerOf(env, program.name))
-  const subscribers = [seeding(context, surroundings), ...dependencySubscribers(context), { read: endAtLivelock }]
+  const subscribers = [
+    seeding(context, surroundings),
+    ...dependencySubscribers(context),
+    traffic.blockages.offsetFetches.follow(program.name, env, traffic.names),
+    { read: endAtLivelock },
+  ]
   const calls = followCalls(context, program, traffic, observed.line)
   const requests = observeRequests(runtime, context, program, id => program.points?.requested(id))
   const brokers = spec.config.bootstrapServers ?? []

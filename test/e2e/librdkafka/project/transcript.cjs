@@ -33,7 +33,8 @@ async function until(holds) {
 }
 
 /** These fields name brokers, members and epochs, which the cluster chooses. */
-const VARYING = /^(?:leader|leaderEpoch|replicas|isrs?|coordinator|topicId|memberId|clientHost|orig_broker_\w+|brokers)$/
+const VARYING =
+  /^(?:leader|leaderEpoch|replicas|isrs?|coordinator|topicId|memberId|clientHost|orig_broker_\w+|brokers)$/
 
 function withoutVarying(key, value) {
   if (VARYING.test(key)) return typeof value
@@ -89,16 +90,19 @@ class Program {
       'message.max.bytes': 2_000,
       'compression.codec': this.pick('none', 'gzip', 'snappy', 'lz4', 'zstd'),
     })
-    this.consumer = new Kafka.KafkaConsumer({
-      ...common,
-      ...this.pick({}, { 'partition.assignment.strategy': 'cooperative-sticky' }, { 'group.protocol': 'consumer' }),
-      'group.id': topic,
-      'enable.auto.commit': false,
-      'enable.auto.offset.store': this.pick(true, false),
-      'fetch.wait.max.ms': 200,
-      rebalance_cb: true,
-      offset_commit_cb: true,
-    }, { 'auto.offset.reset': 'earliest' })
+    this.consumer = new Kafka.KafkaConsumer(
+      {
+        ...common,
+        ...this.pick({}, { 'partition.assignment.strategy': 'cooperative-sticky' }, { 'group.protocol': 'consumer' }),
+        'group.id': topic,
+        'enable.auto.commit': false,
+        'enable.auto.offset.store': this.pick(true, false),
+        'fetch.wait.max.ms': 200,
+        rebalance_cb: true,
+        offset_commit_cb: true,
+      },
+      { 'auto.offset.reset': 'earliest' },
+    )
     this.producer.on('delivery-report', (error, report) => this.reports.push([error && shown(error), report]))
     this.consumer.on('rebalance', ({ code }, partitions) => this.rebalances.push([code, partitions]))
     this.consumer.on('offset.commit', (error, offsets) => this.commits.push([error && shown(error), offsets]))
@@ -118,7 +122,15 @@ class Program {
       const value = this.pick(null, Buffer.alloc(0), Buffer.from('v'.repeat(this.below(200))))
       const key = left === 1 && last !== undefined ? last : this.pick(null, 'k', 7, 'a\0b', Buffer.from([0, 255]))
       const headers = this.pick(undefined, [], [{ h: 'é' }, { h: Buffer.from([1, 0, 2]) }])
-      producer.produce(this.topic, this.pick(0, null), value, key, TIMESTAMP + this.written++, this.pick(undefined, left), headers)
+      producer.produce(
+        this.topic,
+        this.pick(0, null),
+        value,
+        key,
+        TIMESTAMP + this.written++,
+        this.pick(undefined, left),
+        headers,
+      )
     }
     const flushed = await called(producer, 'flush', PATIENT_MS)
     await until(() => this.reports.length === count)
@@ -163,19 +175,33 @@ class Program {
       sendOffsets: () => this.sendOffsets(),
       store: () => consumer.offsetsStore([this.pick(position(), { topic: 'other', partition: 0, offset: 1 })]),
       commit: () => this.commit(this.pick(undefined, position(), [position()])),
-      seek: async () => [await called(consumer, 'seek', { ...at, offset: this.pick(0, 1, -2) }, PATIENT_MS), await this.drain()],
+      seek: async () => [
+        await called(consumer, 'seek', { ...at, offset: this.pick(0, 1, -2) }, PATIENT_MS),
+        await this.drain(),
+      ],
       seekUnassigned: () => called(consumer, 'seek', { topic, partition: 5, offset: 0 }, PATIENT_MS),
-      pause: async () => [consumer.pause([at]), await this.write(), await called(consumer, 'consume', 9), consumer.resume([at]), await this.drain()],
+      pause: async () => [
+        consumer.pause([at]),
+        await this.write(),
+        await called(consumer, 'consume', 9),
+        consumer.resume([at]),
+        await this.drain(),
+      ],
       state: () => [consumer.assignments(), consumer.subscription(), consumer.rebalanceProtocol()],
       byTime: () => called(consumer, 'offsetsForTimes', [{ ...at, offset: TIMESTAMP + this.below(2) }], PATIENT_MS),
       metadata: async () => (await called(producer, 'getMetadata', options)).topics.find(({ name }) => name === topic),
       badSetting: () => void new Kafka.Producer(this.pick({ nothing: 1 }, { acks: 'x' }, { 'ssl.nothing': 1 })),
       noGroup: () => called(new Kafka.KafkaConsumer({ ...SERVERS }), 'connect', {}),
-      createAgain: () => called(admin, 'createTopic', { topic, num_partitions: this.pick(1, -5), replication_factor: 1 }, PATIENT_MS),
+      createAgain: () =>
+        called(admin, 'createTopic', { topic, num_partitions: this.pick(1, -5), replication_factor: 1 }, PATIENT_MS),
       deleteAbsent: () => called(admin, 'deleteTopic', 'absent', PATIENT_MS),
       fewerPartitions: () => called(admin, 'createPartitions', topic, 1, PATIENT_MS),
       ...(IS_CONFLUENT && {
-        commitCb: async () => [await called(consumer, 'commitCb', [position()]), await until(async () => (await called(consumer, 'consume', 1), this.commits.length > 0)), this.commits.splice(0)],
+        commitCb: async () => [
+          await called(consumer, 'commitCb', [position()]),
+          await until(async () => (await called(consumer, 'consume', 1), this.commits.length > 0)),
+          this.commits.splice(0),
+        ],
         listGroups: async () => (await called(admin, 'listGroups', options)).groups.find(one => one.groupId === topic),
         describeGroups: () => called(admin, 'describeGroups', [topic], options),
         deleteGroups: () => called(admin, 'deleteGroups', [topic], options),
@@ -227,7 +253,10 @@ class Program {
     consumer.on('data', record => arrived.push(record))
     consumer.on('rebalance', ({ code }) => {
       try {
-        events.push(code, code === Kafka.CODES.ERRORS.ERR__REVOKE_PARTITIONS && consumer.commit({ ...at, offset: 1 }) && 'ok')
+        events.push(
+          code,
+          code === Kafka.CODES.ERRORS.ERR__REVOKE_PARTITIONS && consumer.commit({ ...at, offset: 1 }) && 'ok',
+        )
       } catch (error) {
         events.push(code, shown(error))
       }

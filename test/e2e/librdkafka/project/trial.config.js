@@ -36,7 +36,10 @@ export default defineConfig({
     wallet('fixed-wallet', { FIXED: '1' }),
     copier('commit-first', { STYLE: 'commit-first' }),
     copier('blocking', { STYLE: 'blocking' }),
-    copier('scram', login('SCRAM-SHA-512', { 'sasl.username': 'a', 'sasl.password': 'b', 'ssl.ca.location': 'ca.pem' })),
+    copier(
+      'scram',
+      login('SCRAM-SHA-512', { 'sasl.username': 'a', 'sasl.password': 'b', 'ssl.ca.location': 'ca.pem' }),
+    ),
     copier('oauth', login('OAUTHBEARER')),
   ],
 })

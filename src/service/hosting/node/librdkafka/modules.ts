@@ -75,8 +75,14 @@ function refuse(incarnation: Incarnation, sentence: string): never {
 }
 
 function hostOf(incarnation: Incarnation, { net, process, environment }: ProcessParts): Host {
-  const { env } = incarnation
+  const { env, surroundings } = incarnation
   return {
+    observer: {
+      createsConsumer: groupId => surroundings.callsConsumer?.('create', groupId, lineOnStack()),
+      commits: groupId => surroundings.callsConsumer?.('commit', groupId, lineOnStack()),
+      controlsFetch: control => surroundings.controlsFetch?.(control),
+      retriesSend: () => void (env.isTraced && env.observe({ kind: 'service-retries-send', software: 'librdkafka' })),
+    },
     poolSize: Number.parseInt(environment['UV_THREADPOOL_SIZE'] ?? String(POOL_SIZE)) || 1,
     // librdkafka reads its clock far more often than the simulator allows at one instant. threads.c ends its loops.
     now: () => env.peekNow(),

@@ -34,6 +34,7 @@ export function callbacksOf(library: () => Library) {
     },
     needsToken: (_: number, config: number, id: number): void =>
       eventsOf(id).emit('oauthbearer_token_refresh_cb', text(config)),
+    retries: (): void => library().host.observer?.retriesSend(),
     filled: (_: number, id: number): void => eventsOf(id).emit('queue_non_empty_cb'),
   }
 }

@@ -5,7 +5,7 @@ import type { CFunction } from '../module/functions.ts'
 import { checkPartition, Client, connect, CONNECTION, disconnect, listQuery, orThrow, watermarksOf } from './client.ts'
 import { Connection, type Outcome } from './connection.ts'
 import { consume, ConsumeLoop, NOT_CONNECTED } from './consuming.ts'
-import { check, checkCallback, ERR, errorOf, errorText, integerOr, isObject, takeError } from './errors.ts'
+import { check, checkCallback, ERR, errorOf, errorText, integerOr, isObject, takeError, textOf } from './errors.ts'
 import type { Callback } from './events.ts'
 import type { Library } from './library.ts'
 import {
@@ -19,6 +19,7 @@ import {
   resultsOf,
   withList,
 } from './partitions.ts'
+import type { Settings } from './settings.ts'
 
 const DISCONNECTED = 'KafkaConsumer is disconnected'
 const SHORTEST_SEEK_MS = 10
@@ -26,6 +27,7 @@ const SHORTEST_SEEK_MS = 10
 export class KafkaConsumer extends Client {
   readonly #connection: Connection
   readonly #library: Library
+  readonly #groupId: string
   #isSubscribed = false
   #loop: ConsumeLoop | undefined = undefined
 
@@ -33,6 +35,8 @@ export class KafkaConsumer extends Client {
     super(new Connection(library, 'consumer', settings, topicSettings))
     this.#connection = this[CONNECTION]
     this.#library = library
+    this.#groupId = textOf((settings as Settings)['group.id'])
+    library.host.observer?.createsConsumer(this.#groupId)
   }
 
   connect(done: unknown): null {
@@ -190,6 +194,13 @@ export class KafkaConsumer extends Client {
     const { rd, memory } = this.#library
     const { topic, partition, offset } = positionOf(this.#library, given)
     const timeoutMs = Math.max(SHORTEST_SEEK_MS, Number(timeout) | 0)
+    this.#library.host.observer?.controlsFetch({
+      call: 'seek',
+      groupId: this.#groupId,
+      topic,
+      partitions: [partition],
+      offset,
+    })
     function* seek(handle: number): Work<Outcome> {
       const ofTopic = yield* call(rd.topic_new, handle, memory.string(topic), 0)
       if (ofTopic === 0) return connection.outcome(rd.last_error())
@@ -211,11 +222,11 @@ export class KafkaConsumer extends Client {
   }
 
   pause(partitions: unknown): number {
-    return this.#withList('pause', this.#library.rd.pause_partitions, this.#positionsIn(partitions))
+    return this.#control('pause', this.#positionsIn(partitions))
   }
 
   resume(partitions: unknown): number {
-    return this.#withList('resume', this.#library.rd.resume_partitions, this.#positionsIn(partitions))
+    return this.#control('resume', this.#positionsIn(partitions))
   }
 
   getWatermarkOffsets(topic: unknown, partition: unknown): unknown {
@@ -229,6 +240,14 @@ export class KafkaConsumer extends Client {
     return connection.isConnected ? connection.now('getWatermarkOffsets', query()) : ERR.STATE
   }
 
+  #control(method: 'pause' | 'resume', partitions: readonly Partition[]): number {
+    const { rd, host } = this.#library
+    const code = this.#withList(method, rd[`${method}_partitions`], partitions)
+    for (const { topic, partition } of code === 0 ? partitions : [])
+      host.observer?.controlsFetch({ call: method, groupId: this.#groupId, topic, partitions: [partition] })
+    return code
+  }
+
   #positionsIn(given: unknown): Partition[] {
     check(Array.isArray(given), 'Topic partition must be an array of objects')
     return positionsOf(this.#library, given)
@@ -238,6 +257,7 @@ export class KafkaConsumer extends Client {
   #toCommit(offsets: unknown): readonly Partition[] | undefined {
     check(this.#connection.isConnected, DISCONNECTED)
     this.#connection.causes(ApiKey.OffsetCommit)
+    this.#library.host.observer?.commits(this.#groupId)
     if (offsets === null || offsets === undefined) return undefined
     check(isObject(offsets), 'First parameter must be an object or an array')
     return positionsOf(this.#library, [offsets].flat())

@@ -1,8 +1,18 @@
 /** States what librdkafka gets from the process around it. It has no other clock, randomness or network. */
 import type { Socket } from 'node:net'
 import type { Micros, Millis } from '../../../../../base/time.ts'
+import type { FetchControl } from '../../../../../simulator/api/observations/service.ts'
+
+/** Is told what a client does that the wire does not show. */
+export interface ClientObserver {
+  createsConsumer(groupId: string): void
+  commits(groupId: string): void
+  controlsFetch(control: FetchControl): void
+  retriesSend(): void
+}
 
 export interface Host {
+  readonly observer?: ClientObserver
   /** The size of libuv's thread pool. */
   readonly poolSize: number
   now(): Micros

@@ -125,7 +125,7 @@ int getaddrinfo(const char *, const char *, const struct addrinfo *, struct addr
 int getnameinfo(const struct sockaddr *, socklen_t, char *, socklen_t, char *, socklen_t, int);
 void freeaddrinfo(struct addrinfo *);
 
-/* The part of zlib that writes a gzip batch and hashes a key, and the base64 encoder of OpenSSL. See codecs.c. */
+/* What librdkafka uses of zlib and OpenSSL. See codecs.c. */
 
 typedef unsigned uInt;
 typedef unsigned long uLong;

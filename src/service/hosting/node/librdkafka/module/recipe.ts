@@ -25,6 +25,7 @@ export const LINK_FLAGS = [
   '-mexec-model=reactor',
   '-Wl,--allow-undefined',
   '-Wl,--strip-debug',
+  '-Wl,--wrap=rd_kafka_toppar_retry_msgq',
   ...EMULATED.map(name => `-lwasi-emulated-${name}`),
   ...['malloc', 'free', '__stack_pointer'].map(name => `-Wl,--export=${name}`),
   ...FUNCTIONS.map(name => `-Wl,--export-if-defined=${PREFIX}${name}`),

@@ -19,6 +19,7 @@ const EMPTY_HEADERS = [
   'pthread.h',
   'netdb.h',
   'zlib.h',
+  'zstd.h',
   'openssl/evp.h',
   'sys/socket.h',
   'sys/wait.h',
