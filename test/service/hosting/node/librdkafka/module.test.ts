@@ -1,0 +1,133 @@
+/** Finding, building and caching the module of librdkafka, with a tiny client and compilers that only copy their input. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import * as fc from 'fast-check'
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { runTrials } from '../../../../../src/api/vitest/index.ts'
+import { defineService } from '../../../../../src/index.ts'
+import { takeLock } from '../../../../../src/service/hosting/node/librdkafka/module/build-lock.ts'
+import { buildModules } from '../../../../../src/service/hosting/node/librdkafka/module/build-modules.ts'
+import { clientsSeenFrom } from '../../../../../src/service/hosting/node/librdkafka/module/installed.ts'
+import { COMPILERS } from '../../../../../src/service/hosting/node/librdkafka/module/recipe.ts'
+import { LONG } from '../../../../long.ts'
+
+const top = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
+afterAll(() => rmSync(top, { recursive: true, force: true }))
+beforeEach(() => void vi.stubEnv('XDG_CACHE_HOME', mkdtempSync(join(top, 'cache-'))))
+afterEach(() => void vi.unstubAllEnvs())
+
+const SOURCE = 'node_modules/node-rdkafka/deps/librdkafka/src'
+const CLIENT = {
+  'node_modules/node-rdkafka/package.json': '{"name":"node-rdkafka","version":"3.6.1","librdkafka":"2.12.0"}',
+  'node_modules/node-rdkafka/index.js': "module.exports = require('./librdkafka.js')",
+  'node_modules/node-rdkafka/librdkafka.js': "module.exports = require('bindings')('node-librdkafka')",
+  [`${SOURCE}/a.c`]: 'int a;\n',
+  [`${SOURCE}/b.c`]: 'int b;\n',
+}
+
+/** It notes each file in `compiled`, refuses an `#error`, and dies at the file that `dies` names. */
+const CLANG = `import { appendFileSync, existsSync, readFileSync } from 'node:fs'
+const at = name => new URL('../../../../' + name, import.meta.url)
+export async function runClang(args, files, { stderr }) {
+  const file = args?.[args.indexOf('-c') + 1]
+  if (!file?.startsWith('src/')) return { output: Buffer.from('object') }
+  if (existsSync(at('dies')) && readFileSync(at('dies'), 'utf8') === file) process.kill(process.pid, 'SIGKILL')
+  appendFileSync(at('compiled'), file + ' ')
+  if (!files.src[file.slice(4)].includes('#error')) return { output: Buffer.from('object') }
+  stderr(Buffer.from(file + ':1:2: error: no\\n1 error generated.\\n'))
+  throw new Error('Exited with status 1')
+}`
+const WITH_COMPILERS = {
+  'node_modules/@yowasp/clang/package.json': JSON.stringify({ type: 'module', version: COMPILERS['@yowasp/clang'] }),
+  'node_modules/@yowasp/clang/gen/bundle.js': CLANG,
+  'node_modules/binaryen/package.json': JSON.stringify({ version: COMPILERS.binaryen }),
+  'node_modules/binaryen/bin/wasm-opt': '',
+}
+
+function project(files: Readonly<Record<string, string>> = {}) {
+  const folder = mkdtempSync(join(top, 'project-'))
+  for (const [path, text] of Object.entries({ ...CLIENT, ...files })) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), text)
+  }
+  return { folder, client: clientsSeenFrom(folder)[0]!, compiled: () => readFileSync(join(folder, 'compiled'), 'utf8') }
+}
+
+describe('the version of a module', () => {
+  const versionWith = (files: Readonly<Record<string, string>>): string => project(files).client.moduleVersion
+
+  it('follows the C source, and neither its folder, its line ends nor the files of a native build', () => {
+    const version = versionWith({})
+    expect(version).toMatch(/^2\.12\.0-[\da-f]{12}$/)
+    expect(versionWith({ [`${SOURCE}/a.c`]: 'int a;\r\n', [`${SOURCE}/a.o`]: 'native' })).toBe(version)
+    expect(versionWith({ [`${SOURCE}/a.c`]: 'long a;\n' })).not.toBe(version)
+  })
+})
+
+describe('the build', () => {
+  it('does not begin with another version of a compiler', async () => {
+    const { client } = project({ ...WITH_COMPILERS, 'node_modules/binaryen/package.json': '{"version":"1.0.0"}' })
+    await buildModules([client])
+    expect(existsSync(client.moduleFile)).toBe(false)
+  })
+
+  it('compiles each file once for two processes', LONG, async () => {
+    const { client, compiled } = project(WITH_COMPILERS)
+    await Promise.all([buildModules([client]), buildModules([client])])
+    expect([existsSync(client.moduleFile), compiled()]).toEqual([true, 'src/a.c src/b.c '])
+  })
+
+  it('goes on where a killed build has stopped', LONG, async () => {
+    const { folder, client, compiled } = project({ ...WITH_COMPILERS, dies: 'src/b.c' })
+    await expect(buildModules([client])).rejects.toThrow('has failed: its process has ended with SIGKILL')
+    expect(existsSync(client.moduleFile)).toBe(false)
+    rmSync(join(folder, 'dies'))
+    await buildModules([client])
+    expect([existsSync(client.moduleFile), compiled()]).toEqual([true, 'src/a.c src/b.c '])
+  })
+
+  it('names the first error of a source that does not compile, and the way out', LONG, async () => {
+    const { client } = project({ ...WITH_COMPILERS, [`${SOURCE}/b.c`]: '#error no' })
+    await expect(buildModules([client])).rejects.toMatchObject({
+      code: 'config',
+      message: 'the librdkafka of node-rdkafka 3.6.1 does not compile to WebAssembly: src/b.c:1:2: error: no',
+      hint: 'run the service as a `command`',
+    })
+  })
+
+  it('waits for the lock of a live process, and takes that of an ended one', LONG, async () => {
+    const path = join(top, 'lock')
+    writeFileSync(path, String(process.ppid))
+    const ended = spawnSync(process.execPath, ['--version']).pid
+    const onWait = vi.fn(() => writeFileSync(path, String(ended)))
+    await takeLock(path, onWait)
+    expect([onWait.mock.calls.length, readFileSync(path, 'utf8')]).toEqual([1, String(process.pid)])
+  })
+})
+
+describe('a program without the compilers', LONG, () => {
+  async function outcome(use: string): Promise<string> {
+    const code = `const Kafka = require('node-rdkafka')\nmodule.exports = () => () => { ${use}; return 0 }`
+    const { folder } = project({ 'main.cjs': code })
+    const workload = defineService({
+      name: 'counter',
+      entry: join(folder, 'main.cjs'),
+      generator: fc.constant({ f: 'read' }),
+      checkers: [{ name: 'linearizable', model: 'counter' }],
+    })
+    const run = runTrials({ workload, seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out: join(folder, 'runs') })
+    return run.then(({ valid }) => `${valid} valid`, String)
+  }
+
+  it('passes if it only imports its client', async () => {
+    expect(await outcome('Kafka.features()')).toBe('1 valid')
+  })
+
+  it('is unknown, with the command that installs them, even if it catches the error', async () => {
+    const text = await outcome('try { new Kafka.Producer({}) } catch {}')
+    expect(text).toContain('unknown')
+    expect(text.replace(/\s+/g, ' ')).toContain('npm install --save-dev --save-exact @yowasp/clang@')
+  })
+})
