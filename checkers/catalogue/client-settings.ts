@@ -37,6 +37,8 @@ export const GOALS_OF_CAUSES: { readonly [code in CauseCode]?: readonly Goal[] }
 interface Client {
   /** Matches its name in ApiVersions, or its default `client.id`. Frameworks have no name on the wire. */
   readonly names?: RegExp
+  /** The library whose names it sends beside its own. */
+  readonly wraps?: string
   readonly docs: string
   /** The oldest version for which the advice is given. The check installs exactly this one. */
   readonly since: string
@@ -118,6 +120,19 @@ const SETTINGS = {
       idempotence: 'set `enable.idempotence=true`',
     },
   },
+  // Both of its APIs send the same name, so the advice has only settings that both accept.
+  '@confluentinc/kafka-javascript': {
+    names: /^confluent-kafka-javascript/,
+    wraps: 'librdkafka',
+    docs: 'https://github.com/confluentinc/confluent-kafka-javascript/blob/master/MIGRATION.md',
+    since: '1.9.1',
+    defaultAcks: 'all',
+    advice: {
+      start: "create the consumer with `'auto.offset.reset': 'earliest'`",
+      acks: 'create the producer with `acks: -1`',
+      idempotence: "create the producer with `'enable.idempotence': true`",
+    },
+  },
   aiokafka: {
     names: /^aiokafka/,
     docs: 'https://aiokafka.readthedocs.io/',
@@ -193,7 +208,8 @@ export const CLIENT_NAMES = Object.keys(CLIENTS) as readonly ClientName[]
 
 /** Undefined also if the names belong to different clients. */
 export function clientNamed(names: readonly string[]): ClientName | undefined {
-  const [client, ...others] = CLIENT_NAMES.filter(one => names.some(name => CLIENTS[one].names?.test(name)))
+  const named = CLIENT_NAMES.filter(one => names.some(name => CLIENTS[one].names?.test(name)))
+  const [client, ...others] = named.filter(one => !named.some(other => CLIENTS[other].wraps === one))
   return others.length === 0 ? client : undefined
 }
 

@@ -66,27 +66,21 @@ it.each([
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it(
-  'runs a service with a native client as a real process, also where this package is not installed',
-  NIGHTLY,
-  async () => {
-    const cwd = installed({
-      'node_modules/node-rdkafka/index.js': "module.exports = require('kafkajs')",
-      'main.js': program({ brokers: "process.env.BROKER_LIST.split(',')", handler: CALL }).replace(
-        'kafkajs',
-        'node-rdkafka',
-      ),
-    })
-    rmSync(join(cwd, 'node_modules/kafka-trial'))
-    expect(await trial(cwd, 'init')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('node-rdkafka'),
-    })
-    for (const part of ["command: ['node', 'main.js']", "BROKER_LIST: '{kafka}'", "name: 'parcels'", 'parcelId: `'])
-      expect(configIn(cwd)).toContain(part)
-    expect(await trial(cwd, 'list', 'workloads')).toMatchObject({ code: 0, stdout: expect.stringContaining('parcels') })
-  },
-)
+it('runs a service with commitSync as a real process, also where this package is not installed', NIGHTLY, async () => {
+  const cwd = installed({
+    'node_modules/node-rdkafka/index.js': "module.exports = require('kafkajs')",
+    'main.js': `${program({ brokers: "process.env.BROKER_LIST.split(',')", handler: CALL }).replace('kafkajs', 'node-rdkafka')}
+        exports.commit = consumer => consumer.commitSync()`,
+  })
+  rmSync(join(cwd, 'node_modules/kafka-trial'))
+  expect(await trial(cwd, 'init')).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('`commitSync` blocks the event loop'),
+  })
+  for (const part of ["command: ['node', 'main.js']", "BROKER_LIST: '{kafka}'", "name: 'parcels'", 'parcelId: `'])
+    expect(configIn(cwd)).toContain(part)
+  expect(await trial(cwd, 'list', 'workloads')).toMatchObject({ code: 0, stdout: expect.stringContaining('parcels') })
+})
 
 it('says what to write for a service that subscribes to nothing, without the values of its .env', LONG, async () => {
   const cwd = installed({

@@ -40,6 +40,11 @@ it('is the example of the manual for npm', () => {
   expect(workflowIn(files, { pglite: PGLITE }).text).toBe(example)
 })
 
+it('caches the build of librdkafka before the trials', () => {
+  const paths = workflowIn({}, { usesLibrdkafka: true }).steps.map(step => step.with?.['path'])
+  expect(paths.at(-3)).toBe('~/.cache/kafka-trial/librdkafka')
+})
+
 it.each<[Files, object]>([
   [{ '.nvmrc': '24', 'package.json': '{ "engines": { "node": ">=20" } }' }, { 'node-version-file': '.nvmrc' }],
   [{ 'package.json': '{ "engines": { "node": "^24" } }' }, { 'node-version-file': 'package.json' }],

@@ -210,6 +210,15 @@ export const LIBRARIES: Readonly<Record<ClientName, Library>> = {
       { ...IDEMPOTENCE, edits: [['config()', '$&', "config('$1')"]] },
     ],
   },
+  '@confluentinc/kafka-javascript': {
+    program: 'confluent.js',
+    library: '@confluentinc/kafka-javascript',
+    cases: [
+      { ...START, edits: [["'shipping'", 'String(Date.now())', 'String(Date.now()), $1']] },
+      { ...ACKS, edits: [['producer()', 'producer({ acks: 1 })', 'producer({ $1 })']] },
+      { ...IDEMPOTENCE, edits: [['producer()', '$&', 'producer({ $1 })']] },
+    ],
+  },
   aiokafka: {
     program: 'aiokafka.py',
     library: 'aiokafka',

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { ServiceOptions } from '../../../src/index.ts'
+import { COMPILER_PACKAGES, CONFLUENT } from '../../../src/service/hosting/node/librdkafka/module/installed.ts'
 import { SHELL_ENV } from '../../setup/environment.ts'
 
 interface Toolchain {
@@ -29,7 +30,8 @@ export const TOOLCHAINS: Readonly<Record<string, Toolchain>> = {
   '.js': {
     install(folder, library, version) {
       writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }')
-      return run(folder, 'npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', `${library}@${version}`)
+      const packages = [`${library}@${version}`, ...(library === CONFLUENT ? COMPILER_PACKAGES : [])]
+      return run(folder, 'npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', ...packages)
     },
     build: async folder => ({ entry: join(folder, 'main.js') }),
   },

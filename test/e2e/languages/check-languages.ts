@@ -111,11 +111,11 @@ async function passes({ name, passSeconds }: Example): Promise<string> {
   return text
 }
 
-async function convictsUnconfigured({ folder: own, planted: [variable, value] }: Example): Promise<string> {
+async function convictsUnconfigured({ folder: own, planted: [variable, value], command }: Example): Promise<string> {
   const cwd = join(folder, own)
   const file = join(cwd, 'trial.config.ts')
   rmSync(file, { force: true })
-  const { code, stdout, stderr } = withAcceptedLines(cwd, await trial(cwd, ['init']))
+  const { code, stdout, stderr } = withAcceptedLines(cwd, await trial(cwd, ['init', ...(command ? ['--', ...command] : [])]))
   if (code !== 0) throw new Error(`trial init ended with ${code}\n${stdout}${stderr}`)
   writeFileSync(file, readFileSync(file, 'utf8').replace('env: {', `env: { ${variable}: '${value}',`))
   const [failure] = (await run(cwd, [])).failures

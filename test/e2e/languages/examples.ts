@@ -26,6 +26,8 @@ export interface Example {
   readonly passSeconds: number
   /** A variable and its value, which plant a loss that the default check finds. */
   readonly planted: readonly [string, string]
+  /** Is given to `trial init` if that would choose the simulation. */
+  readonly command?: readonly string[]
 }
 
 export const MAX_REPORT_SECONDS = 180
@@ -96,6 +98,7 @@ export const EXAMPLES: readonly Example[] = [
     ],
     passSeconds: 360,
     planted: ['MISTAKE', 'commit-before-send'],
+    command: ['node', 'main.js'],
   },
 ]
 

@@ -40,6 +40,12 @@ const DIGESTS = { events: 'f'.repeat(16), history: 'f'.repeat(16), eventCount: 1
 const incompressible = (outputLength: number): string =>
   createHash('shake256', { outputLength }).update('a').digest('base64')
 
+it('a token names the module of librdkafka beside its plan', async () => {
+  const plan = drawn(1, { operations: 2 })
+  const resolved = await resolveToken(tokenOf(plan, { ...DIGESTS, librdkafka: '2.16.0-0123456789ab' }, BAD)!, [])
+  expect([resolved.librdkafka, resolved.plan]).toEqual(['2.16.0-0123456789ab', plan])
+})
+
 it('a long plan has a token, which a command line gets only if it fits', LONG, async () => {
   const plan = { ...drawn(1, { operations: 200 }), swarm: [], seed: incompressible(100_000) }
   const token = tokenOf(plan, DIGESTS, BAD)!

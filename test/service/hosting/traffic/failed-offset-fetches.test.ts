@@ -69,7 +69,11 @@ it('explains a stall only of its own partitions, and only with librdkafka', () =
     const seen = { installed, sights: new Map(), blockages: stalled().blockages.all, abortedIds: new Map() }
     const unread = logs.map(log => ({ log, programs: [], text: log }))
     const finding = { anomaly: 'no-progress', status: 'bad', contradiction: '' } as Finding
-    const { status, contradiction } = new ClientBugs(seen).ofStall(finding, { unread, failedPrograms: [], wasRebalancing: false })
+    const { status, contradiction } = new ClientBugs(seen).ofStall(finding, {
+      unread,
+      failedPrograms: [],
+      wasRebalancing: false,
+    })
     return `${status}${contradiction.includes('issues/5586') ? ' 5586' : ''}`
   }
   expect(statusOf('node-rdkafka', 'orders-0')).toBe('known 5586')

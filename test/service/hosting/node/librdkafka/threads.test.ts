@@ -52,7 +52,10 @@ describe('a call on the thread of JavaScript', () => {
     const { threads, state } = machine()
     const reply = {}
     function* asks(): Work<string> {
-      threads.spawn(1, call(() => threads.wake(reply)))
+      threads.spawn(
+        1,
+        call(() => threads.wake(reply)),
+      )
       yield* waitFor(reply)
       return 'answered'
     }

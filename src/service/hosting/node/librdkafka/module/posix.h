@@ -36,7 +36,7 @@ enum { mtx_plain, mtx_recursive, mtx_timed };
 #define thrd_detach(thread) thrd_success
 #define nanosleep trial_nanosleep
 
-IMPORT(current) thrd_t thrd_current(void);
+thrd_t thrd_current(void);
 int thrd_create(thrd_t *, thrd_start_t, void *);
 int thrd_join(thrd_t, int *);
 void call_once(once_flag *, void (*)(void));

@@ -11,7 +11,7 @@ const GLUE = 'src/service/hosting/node/librdkafka/module'
 
 /** These need other libraries or systems, serve only librdkafka's tests, or are replaced by the glue. */
 const LEFT_OUT =
-  /^src\/(?:rdkafka_(?:ssl|sasl_(?:cyrus|scram|win32|oauthbearer_\w+)|zstd|plugin|mock\w*)|rd(?:http|dl|gz|hdrhistogram|unittest\w*)|cJSON|regexp|tinycthread)\.c$/
+  /^src\/(?:rdkafka_(?:ssl|sasl_(?:cyrus|scram|win32|oauthbearer_\w+)|zstd|plugin|mock\w*)|rd(?:http|dl|gz|hdrhistogram|unittest\w*)|regexp|tinycthread)\.c$/
 
 /** posix.h declares what librdkafka uses of these. */
 const EMPTY_HEADERS = [
@@ -71,8 +71,17 @@ function filesIn(folder: string, prefix: string): (readonly [string, Buffer])[] 
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter(name => /\.[ch]$/.test(name))
     .map(name => {
-      // The compiler's file system does not follow `..`, and a checkout on Windows may have other line ends.
-      const text = readFileSync(join(folder, name), 'latin1').replace('"../config.h"', '"config.h"')
-      return [`${prefix}/${withSlashes(name)}`, Buffer.from(text.replaceAll('\r\n', '\n'), 'latin1')]
+      const text = adapted(readFileSync(join(folder, name), 'latin1'))
+      return [`${prefix}/${withSlashes(name)}`, Buffer.from(text, 'latin1')]
     })
 }
+
+/** These are all changes of librdkafka's source. */
+const adapted = (text: string): string =>
+  text
+    // A checkout on Windows must give the same digest.
+    .replaceAll('\r\n', '\n')
+    // The compiler's file system does not follow `..`.
+    .replace('"../config.h"', '"config.h"')
+    // OAUTHBEARER needs OpenSSL only for base64, which the glue has.
+    .replace('_UNSUPPORTED_OAUTHBEARER _UNSUPPORTED_SSL', '_UNSUPPORTED_OAUTHBEARER .unsupported = NULL')

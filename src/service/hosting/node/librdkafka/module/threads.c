@@ -5,6 +5,7 @@
 IMPORT(wait) int host_wait(void *address, double us);
 IMPORT(wake) void host_wake(void *address, int wakes_all);
 IMPORT(spawn) void host_spawn(thrd_t);
+IMPORT(current) thrd_t host_current(void);
 
 #define FOREVER (-1)
 /** A thread of librdkafka that takes this many locks without a wait is spinning until its clock moves. */
@@ -60,6 +61,9 @@ int thrd_create(thrd_t *created, thrd_start_t start, void *argument) {
   host_spawn(*created);
   return thrd_success;
 }
+
+/** The C library has this name too, so an import under it would not be used. */
+thrd_t thrd_current(void) { return host_current(); }
 
 int thrd_join(thrd_t other, int *result) {
   while (!other->is_done) trial_wait(other, FOREVER);
