@@ -12,7 +12,7 @@ import { typedCommand } from '../../init/command/typed-command.ts'
 import { configText } from '../../init/config-text.ts'
 import { givenEnv, givenEnvFile, givenRecords, givenRoutes, givenSetup } from '../../init/given/given-input.ts'
 import { finalDraft, type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
-import { addOnOf } from '../../init/obstacles.ts'
+import { addOnOf, blockingCallOf } from '../../init/obstacles.ts'
 import { composeWarnings } from '../../init/parsers/compose.ts'
 import { mayReplace } from '../../init/project/program-choice.ts'
 import { progressOf } from '../../init/progress.ts'
@@ -21,13 +21,7 @@ import { repositoryOf } from '../../service/hosting/project-files.ts'
 import { ON_PURPOSE } from '../../service/service-finding.ts'
 import { masked, maskedSentences } from '../../base/secrets/secrets.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
-import {
-  candidateOf,
-  findServices,
-  type FoundService,
-  NATIVE_CLIENT,
-  serviceOfFile,
-} from '../../init/project/survey.ts'
+import { candidateOf, findServices, type FoundService, serviceOfFile } from '../../init/project/survey.ts'
 import { tryDraft, workloadOf } from '../../init/try-draft.ts'
 import { type TriedService, tryService } from '../../init/try-service.ts'
 import { checkedParts, sinkLines } from '../../trial/users/sink-counts.ts'
@@ -128,8 +122,8 @@ async function initEntry(
   request: PlacedRequest,
   output: CliOutput,
 ): Promise<ExitCode> {
-  const isNative = NATIVE_CLIENT.test(candidates[0]!.client)
-  const isTried = request.isTried && request.isInstalled && !isNative && candidates[0]!.entry.file !== ''
+  const blocks = blockingCallOf(candidates[0]!) !== undefined
+  const isTried = request.isTried && request.isInstalled && !blocks && candidates[0]!.entry.file !== ''
   const learned = isTried
     ? await bestOf(candidates, services, request, output)
     : surmiseService(candidates[0]!, request.given)
