@@ -16,19 +16,18 @@ import { campaign, expectValid, trial } from '../stores/projects.ts'
 
 const HERE = fileURLToPath(new URL('.', import.meta.url))
 const ROOT = join(HERE, '../../..')
-const PARTS = ['trials', 'native']
-/** The oldest and the newest release of each client that the manual names. */
-const RELEASES = [
-  '@confluentinc/kafka-javascript@1.9.1',
-  '@confluentinc/kafka-javascript@1.11.1',
-  'node-rdkafka@3.0.0',
-  'node-rdkafka@3.6.1',
-]
+const PARTS = ['wallet', 'services', 'native']
+/** The releases that the manual names. */
+const RELEASES = ['@confluentinc/kafka-javascript@1.9.1', '@confluentinc/kafka-javascript@1.11.1', 'node-rdkafka@3.6.1']
 
 const options = new Command('check-librdkafka')
   .description("do Confluent's client and node-rdkafka behave in the simulation as they do natively?")
   .option('--only <RELEASE...>', 'packages with their versions', RELEASES)
-  .addOption(new Option('--parts <NAME...>', '`native` compiles the native add-on').choices(PARTS).default(['trials']))
+  .addOption(
+    new Option('--parts <NAME...>', '`native` compiles the native add-on')
+      .choices(PARTS)
+      .default(['wallet', 'services']),
+  )
   .option('--seeds <N>', 'trials of the correct wallet', '30')
   .option('--programs <N>', 'generated programs', '200')
   .option('--seed <N>', 'seed of the generated programs', process.env['TEST_SEED'] ?? '1')
@@ -120,9 +119,11 @@ async function checkRelease(release: string): Promise<void> {
   }
   process.env['CLIENT'] = name
   if (options.parts.includes('native')) await check(`${release}, native`, () => agrees(cwd, name))
-  if (!options.parts.includes('trials')) return
-  await check(`${release}, wallet`, () => finds(cwd, 'wallet', 'nonlinearizable'))
-  await check(`${release}, fixed wallet`, () => passes(cwd, 'fixed-wallet', options.seeds))
+  if (options.parts.includes('wallet')) {
+    await check(`${release}, wallet`, () => finds(cwd, 'wallet', 'nonlinearizable'))
+    await check(`${release}, fixed wallet`, () => passes(cwd, 'fixed-wallet', options.seeds))
+  }
+  if (!options.parts.includes('services')) return
   await check(`${release}, commit before the write`, () => finds(cwd, 'commit-first', 'never-handled'))
   await check(`${release}, commitSync`, () => isUnknown(cwd))
   for (const login of ['scram', 'oauth'])

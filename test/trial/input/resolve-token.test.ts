@@ -41,7 +41,7 @@ const incompressible = (outputLength: number): string =>
   createHash('shake256', { outputLength }).update('a').digest('base64')
 
 it('a token names the module of librdkafka beside its plan', async () => {
-  const plan = drawn(1, { operations: 2 })
+  const plan = { ...drawn(1, { operations: 2 }), swarm: [] }
   const resolved = await resolveToken(tokenOf(plan, { ...DIGESTS, librdkafka: '2.16.0-0123456789ab' }, BAD)!, [])
   expect([resolved.librdkafka, resolved.plan]).toEqual(['2.16.0-0123456789ab', plan])
 })
