@@ -90,7 +90,10 @@ async function agrees(cwd: string, client: string): Promise<string> {
   if (!existsSync(join(cwd, 'node_modules', client, 'build/Release'))) npm(cwd, 'rebuild', client)
   const [native, own] = await Promise.all([
     transcriptOf(cwd, 'native', []),
-    transcriptOf(cwd, 'simulated', [join(ROOT, 'scripts/run-typescript.mjs'), join(HERE, 'real-time.ts')]),
+    transcriptOf(cwd, 'simulated', [
+      join(ROOT, 'scripts/run-typescript.mjs'),
+      fileURLToPath(new URL('./real-time.ts', import.meta.url)),
+    ]),
   ])
   const different = native.flatMap((line, index) => (line === own[index] ? [] : [`${line}\n${own[index]}`]))
   const text = `${native.length - different.length} of ${native.length} results of ${options.programs} programs are equal`

@@ -4,7 +4,7 @@ import type { Micros, Millis } from '../../../../../base/time.ts'
 import type { FetchControl } from '../../../../../simulator/api/observations/service.ts'
 
 /** Is told what a client does that the wire does not show. */
-export interface ClientObserver {
+interface ClientObserver {
   createsConsumer(groupId: string): void
   commits(groupId: string): void
   controlsFetch(control: FetchControl): void

@@ -9,7 +9,7 @@ import { COMPILERS, moduleDigest } from './recipe.ts'
 import { librdkafkaFolder, sourcesOf } from './sources.ts'
 
 export const CONFLUENT = '@confluentinc/kafka-javascript'
-export const CLIENTS: readonly string[] = [CONFLUENT, 'node-rdkafka']
+const CLIENTS: readonly string[] = [CONFLUENT, 'node-rdkafka']
 
 /** The arguments of `npm install`. */
 export const COMPILER_PACKAGES = Object.entries(COMPILERS).map(([name, version]) => `${name}@${version}`)
