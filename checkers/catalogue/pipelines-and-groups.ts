@@ -38,7 +38,9 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     checker: 'exactly-once',
     definition: 'One input has two committed outputs. An acknowledged commit counts, even if its output is not read.',
     forbiddenBy: [],
-    promise: 'Exactly once: each input has one committed output. At-least-once delivery allows it.',
+    promise:
+      'Each input has one committed output, if one transaction has the output and the offset, which is sent with the ' +
+      'group metadata.',
     link: EOS,
     example: [
       'client 1: input in-0 5        ok',

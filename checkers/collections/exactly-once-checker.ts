@@ -35,10 +35,13 @@ const OWED: Readonly<Record<DeliverySemantics, string>> = {
 
 /** Whether an input may be processed twice, which depends on when the reader commits its position. */
 const REPEATS: Readonly<Record<DeliverySemantics, string>> = {
-  'exactly-once': 'The position of the reader is committed together with the output, so no input is processed twice.',
+  'exactly-once':
+    'An input has one output, because the position of the reader is committed together with it; however, this input ' +
+    'was processed again.',
   'at-least-once': 'The position of the reader is committed after the output, so an input may be processed twice.',
   'at-most-once':
-    'The position of the reader is committed before an input is processed, so no input is processed twice.',
+    'An input has at most one output, because the position of the reader is committed first; however, this input ' +
+    'was processed again.',
 }
 
 /** `the input at offset 5 of in-0`. A recorded history may identify its inputs by any value. */

@@ -4,9 +4,13 @@ import { listed } from '../../src/base/text/words.ts'
 export interface StepCauses {
   /** The numbers of the steps that it directly follows from, counted from 1. */
   readonly follows: readonly number[]
+  /** Steps behind those of `follows` that have not reached this one, such as a fault that hit only their response. */
+  readonly except?: readonly number[]
   readonly origin?: 'fault' | 'input'
   /** The step stands for an input that it reads, because the story leaves out the send. */
   readonly isReadOfInput?: true
+  /** The number of the fault for which the trial has held the step's request. */
+  readonly heldFor?: number
   /** No fault of the run had begun yet. */
   readonly isBeforeFaults?: true
 }
@@ -21,8 +25,9 @@ export interface WhyChain {
 export function whyChain(causes: readonly StepCauses[], number: number): WhyChain {
   const reached = new Set([number])
   for (const later of reached) for (const earlier of causes[later - 1]!.follows) reached.add(earlier)
-  const numbers = [number, ...[...reached].slice(1).sort((a, b) => b - a)]
-  const { origin, isReadOfInput, isBeforeFaults } = causes[number - 1]!
+  const { origin, isReadOfInput, isBeforeFaults, heldFor, except = [] } = causes[number - 1]!
+  const others = [...reached].slice(1).filter(one => !except.includes(one))
+  const numbers = [number, ...others.sort((a, b) => b - a)]
   if (origin === 'fault') return { numbers, ending: 'This step is a fault that the trial injected.' }
   if (isReadOfInput) return { numbers, ending: 'This step reads an input.' }
   if (origin === 'input' && numbers.length === 1) return { numbers, ending: 'This step is an input.' }
@@ -34,7 +39,8 @@ export function whyChain(causes: readonly StepCauses[], number: number): WhyChai
   const faults = phraseFor('fault')
   const origins = [...faults, ...phraseFor('input')]
   const sentences = origins.length === 0 ? [] : [`It goes back to ${origins.join(', and to ')}.`]
-  if (faults.length === 0)
+  if (heldFor !== undefined) sentences.push(`The trial has held its request for the fault in step ${heldFor}.`)
+  else if (faults.length === 0)
     sentences.push(isBeforeFaults ? 'This step needed no fault.' : 'No fault is known to have affected this step.')
   return { numbers, ending: sentences.join(' ') }
 }

@@ -4,6 +4,7 @@ import { codeOf } from '../../src/base/text/plain-text.ts'
 import type { ShownEvent } from '../trace/timeline/timeline.ts'
 import { Latencies } from '../history/latencies.ts'
 import { type HostLabels, labelled } from '../host-labels.ts'
+import { withHeldRequests } from './held-requests.ts'
 import { BODIES_PER_LINE, pack } from './packed.ts'
 import type { PageContents, PageData, PageLists } from './page-data.ts'
 import type { PackedRun } from './render-page.ts'
@@ -26,7 +27,8 @@ export const listsOf = ({ input, user, operations, timeline }: PageData): PageLi
 
 export function packPage(page: PageData, bodyOf: BodyOf, labels?: HostLabels): PackedRun {
   if (page.timeline === null) return { data: packed({ ...page, messageWeights: [] }), bodies: '', lists: {} }
-  const { timeline, story, details = [] } = page
+  const { story } = page
+  const { timeline, details } = withHeldRequests(page.timeline, page.details ?? [])
   // Events weigh 0 to 2, and events of the story 3. `weighMessages` gives the messages that led to an event its weight.
   const eventWeights = Uint8Array.from(timeline.events, ({ weight }) => weight)
   for (const { event } of story) if (event !== null) eventWeights[event] = 3

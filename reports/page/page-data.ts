@@ -35,6 +35,14 @@ export interface PageData {
 export interface StepExchange {
   /** The indices of its requests, each followed by that of its response, if there is one. */
   readonly messages: readonly number[]
+  /** Its request, if a fault has held that in its process. `row` is that of the step's event. */
+  readonly held?: {
+    readonly from: string
+    readonly to: string
+    readonly api: string
+    readonly time: number
+    readonly row: number
+  }
   /** The text of a statement, command, call or operation. `response` is null if none came. */
   readonly contents?: { readonly request: string; readonly response: string | null }
 }

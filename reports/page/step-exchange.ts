@@ -2,8 +2,9 @@
 import { databaseOn } from '../../src/config/databases.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
-import { requestEventOf } from '../chain/step-causes.ts'
+import { requestEventOf } from '../chain/step-places.ts'
 import { eventAt } from '../story/events-at.ts'
+import { heldRequestOf } from '../story/held-request.ts'
 import { leaderAppends } from '../story/cluster/leader-appends.ts'
 import type { StoryStep } from '../story/story.ts'
 import { hasName } from '../trace/timeline/causes.ts'
@@ -19,6 +20,7 @@ interface Run {
   readonly history: readonly Operation[]
 }
 
+const METADATA_LOG = '__cluster_metadata-0'
 const COMMIT = ['OffsetCommit', 'TxnOffsetCommit']
 const FETCH = ['Fetch', 'ShareFetch']
 /** Maps an operation's `f`, a client's method or an event's code to the Kafka APIs that implement it. */
@@ -47,12 +49,27 @@ export function stepExchange(step: StoryStep, run: Run): StepExchange {
   const [event, end] = eventsOf(step, timeline)
   // A checker's step is about its operation, and its event may merely have the same time.
   const isOfOperation = event === undefined || (!step.isAdded && (run.history[step.operation ?? -1]?.f ?? '') in APIS)
-  const requests = isOfOperation ? operationRequests(step, run) : eventRequests(step, event, end, run)
+  const requests =
+    step.request !== undefined
+      ? requestOf(step.request, timeline)
+      : isOfOperation
+        ? operationRequests(step, run)
+        : eventRequests(step, event, end, run)
   const contents = event && textsOf(event, end, run.history)
+  const held = event && heldMessageOf(event, requests[0], run)
   return {
     messages: requests.flatMap(request => [request, ...responseTo(request, timeline)]),
+    ...(held && { held }),
     ...(contents && { contents }),
   }
+}
+
+/** A request that a fault has held in its process, which it has left only later or never. */
+function heldMessageOf(event: TimelineEvent, request: number | undefined, run: Run): StepExchange['held'] {
+  const { peer, lostAt } = heldRequestOf(event, run) ?? {}
+  if (peer == null || (request === undefined && lostAt === undefined)) return undefined
+  const { host: from, time, row, code } = event
+  return { from, to: peer, api: databaseOn(peer) ?? APIS[code]?.[0] ?? '', time, row }
 }
 
 /** Returns the event of the step's request and that of its response, whichever of the two the step refers to. */
@@ -92,7 +109,9 @@ function eventRequests(step: StoryStep, event: TimelineEvent, end: TimelineEvent
   // A coordinator acts once its followers have fetched its record, but their Fetch is no request to the group.
   const isOfCoordinator = ['group', 'committed-offset', 'transaction'].includes(kind)
   const isOfFollower = isOfCoordinator && isOf(message, ['Fetch'], timeline) && !isResponse(message, timeline)
-  if (!isReaction || !isHandled || isOfFollower) return []
+  // A broker learns of its new role from the metadata log, whose records say nothing to a reader.
+  const isOfMetadata = kind !== 'quorum' && messages.partitions[messages.partition[message]!] === METADATA_LOG
+  if (!isReaction || !isHandled || isOfFollower || isOfMetadata) return []
   return requestOf(message, timeline).map(request => clientRequestOf(request, timeline))
 }
 

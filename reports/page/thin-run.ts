@@ -77,7 +77,7 @@ function chosen(length: number, most: number, worthOf: (index: number) => number
 }
 
 /** Maps each old index to its new index, or to -1 if the item was dropped. */
-function newIndices(kept: readonly number[], length: number): Int32Array {
+export function newIndices(kept: readonly number[], length: number): Int32Array {
   const indices = new Int32Array(length).fill(-1)
   kept.forEach((old, index) => {
     indices[old] = index
@@ -85,7 +85,7 @@ function newIndices(kept: readonly number[], length: number): Int32Array {
   return indices
 }
 
-function onlyMessages(messages: Messages, kept: readonly number[], newIndex: Int32Array): Messages {
+export function onlyMessages(messages: Messages, kept: readonly number[], newIndex: Int32Array): Messages {
   const only = (column: ArrayLike<number>): Float64Array => Float64Array.from(kept, index => column[index]!)
   const { from, to, sentAt, arrivedAt, api, fate, partition, cause, row } = messages
   return {

@@ -3,6 +3,7 @@
  */
 import { partitionNameOf } from '../trace/words/phrases.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
+import { valueAt } from '../trace/timeline/track.ts'
 import { isHarness } from './host-names.ts'
 import { firstEventFrom } from './events-at.ts'
 import type { StoryStep } from './story.ts'
@@ -68,7 +69,7 @@ export function relevantEventStorySteps(timeline: Timeline, criteria: RelevanceC
     times.add(time)
     chosen.push(group)
   }
-  return chosen.map(group => stepOf(group, events, criteria.nameOf))
+  return chosen.map(group => stepOf(group, timeline, criteria.nameOf))
 }
 
 /**
@@ -108,11 +109,8 @@ function groupEqual(indices: readonly number[], events: readonly TimelineEvent[]
 }
 
 /** Turns a group of equal events into one step at the time of the first, with their count or their other hosts. */
-function stepOf(
-  group: readonly number[],
-  events: readonly TimelineEvent[],
-  nameOf: RelevanceCriteria['nameOf'],
-): StoryStep {
+function stepOf(group: readonly number[], timeline: Timeline, nameOf: RelevanceCriteria['nameOf']): StoryStep {
+  const { events } = timeline
   const event = events[group[0]!]!
   const { time, source } = event
   const until = events[group.at(-1)!]!.time
@@ -122,13 +120,20 @@ function stepOf(
   else if (group.length > 1) repeated = ` (${group.length} times until ${(until / 1e6).toFixed(3)} s)`
   return {
     code: 'event',
-    text: `${eventSentence(event, nameOf)}${repeated}.`,
+    text: `${eventSentence(event, nameOf)}${repeated}.${whyReleased(event, timeline)}`,
     time,
     event: group[0]!,
     operation: null,
     source,
     isAdded: true,
   }
+}
+
+/** A broker also releases the records of a member that is gone, which is not what a reader takes "released" for. */
+function whyReleased({ code, fields, involved, time }: TimelineEvent, { hosts }: Timeline): string {
+  if (code !== 'share-records' || fields.change !== 'released') return ''
+  const gone = hosts.find(({ name, process }) => involved.includes(name) && valueAt(process, time)?.status === 'down')
+  return gone === undefined ? '' : ` ${gone.name} is down, and has not acknowledged it as processed.`
 }
 
 function eventSentence({ kind, host, text }: TimelineEvent, nameOf: RelevanceCriteria['nameOf']): string {

@@ -12,6 +12,7 @@ import { actionAt, itemsText, short, type Action, type UserRun } from './action.
 import { changesNothing, isCommit, rowsChanged, verbOf } from './service/service-queries.ts'
 import { count, duration } from '../../src/base/text/words.ts'
 import { groupBy } from '../../src/base/group-by.ts'
+import { heldRequestOf } from './held-request.ts'
 import { isHarness } from './host-names.ts'
 import { isSameProcess, observedEvents, processOf } from './observed-events.ts'
 import { operationsIn } from '../chain/operations.ts'
@@ -70,6 +71,7 @@ function executionActions(request: UserRequest, later: readonly UserRequest[], r
 /** Says how long a response has taken, or has been missing, if that is long. */
 function delayText(request: UserRequest, { timeline, trace }: ServiceRun): string {
   const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, request))
+  if (heldRequestOf(request.event, { timeline, trace })?.lostAt !== undefined) return ': the request is held up'
   const waited = (timeline.events[request.ended ?? -1]?.time ?? stop?.event.time ?? timeline.end) - request.event.time
   if (waited < LATE_US) return ''
   return request.ended === undefined ? ` in ${duration(waited)}` : ` (after ${duration(waited)})`

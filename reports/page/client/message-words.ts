@@ -1,11 +1,9 @@
 /** Describes a network message and its delivery in words. */
+import { duration } from '../../../src/base/text/words.ts'
+import { HELD, LOST } from '../../trace/timeline/timeline.ts'
 import { shownTime } from '../shown-time.ts'
 import type { Run } from './run.ts'
 import { messageName } from './diagram/scene.ts'
-
-/** Bits of `fate`: a fault held the message back, or it was lost. */
-const HELD = 1
-const LOST = 2
 
 /** Returns a phrase such as `Fetch from broker-1 to broker-2`. */
 export function messageTitle(run: Run, message: number): string {
@@ -21,7 +19,8 @@ export function messageFate({ timeline: { messages } }: Run, message: number): s
   const arrivedAt = messages.arrivedAt[message]!
   const fate = messages.fate[message]!
   const sent = `sent ${shownTime(sentAt)}`
-  if ((fate & LOST) !== 0) return `${sent}, lost`
-  if (arrivedAt < 0) return `${sent}, never arrived`
-  return `${sent}, ${(fate & HELD) === 0 ? '' : 'delayed by a fault, '}arrived ${shownTime(arrivedAt)}`
+  const isHeld = (fate & HELD) !== 0
+  if ((fate & LOST) !== 0 || arrivedAt < 0)
+    return `${sent}, ${isHeld ? 'held by a fault, ' : ''}${(fate & LOST) === 0 ? 'never arrived' : 'lost'}`
+  return `${sent}, ${isHeld ? `held by a fault for ${duration(arrivedAt - sentAt)}, ` : ''}arrived ${shownTime(arrivedAt)}`
 }

@@ -100,7 +100,10 @@ export function orderPartitions({ data, timeline }: Run): { own: string[]; inter
   const all = Object.keys(timeline.partitions)
   const own = all.filter(name => !name.startsWith('__'))
   const rank = new Map(own.map(name => [name, data.story.filter(({ text }) => hasName(text, name)).length]))
-  if (data.focus !== null) rank.set(data.focus.partition, Infinity)
+  // The finding of a pipeline names its input, but lies in the log to which the story appends its outputs.
+  const appended = timeline.events[data.story.findLast(({ code }) => code === 'appended')?.event ?? -1]
+  const focus = data.focus?.partition ?? appended?.about.find(name => rank.has(name))
+  if (focus !== undefined) rank.set(focus, Infinity)
   own.sort((a, b) => (rank.get(a) === rank.get(b) ? 0 : rank.get(b)! - rank.get(a)!))
   return { own, internal: all.filter(name => name.startsWith('__')) }
 }

@@ -1,7 +1,7 @@
 /** Lists the records that leaders appended to users' topics, including those that are no longer in any log. */
 import { isSameBatch } from '../../trace/timeline/same-batch.ts'
 import type { BatchCell, Timeline } from '../../trace/timeline/timeline.ts'
-import { eventAt } from '../events-at.ts'
+import { eventAt, eventsAt } from '../events-at.ts'
 import type { PartitionOffset } from '../find-subject.ts'
 import type { StoryStep } from '../story.ts'
 
@@ -77,23 +77,28 @@ export function appendStoryStep(append: AppendedRecord, name: string, timeline: 
   return { code: 'appended', text, host, time: batch.from, event, ...ADDED_STEP_FIELDS } satisfies StoryStep
 }
 
+/** Returns a step for each replica that loses the record, in chronological order. */
+export const lostCopyStorySteps = (append: AppendedRecord, timeline: Timeline) =>
+  replicasWith(append, timeline)
+    .map(({ host, cell }) => lossStoryStep({ ...append, host, time: cell.gone!.time }, timeline))
+    .sort((a, b) => a.time - b.time)
+
 /** Returns the step in which the last replica loses the record. The sentence `meaning` is appended to its text. */
 export function lastCopyStoryStep(append: AppendedRecord, meaning: string, timeline: Timeline) {
-  const { partition, offset } = append
-  const { host, cell } = replicasWith(append, timeline)
-    .sort((a, b) => a.cell.gone!.time - b.cell.gone!.time)
-    .at(-1)!
-  const { time } = cell.gone!
+  const last = lostCopyStorySteps(append, timeline).at(-1)!
+  return { ...last, text: `${last.text} ${meaning}` }
+}
+
+export function lossStoryStep(loss: PartitionOffset & { host: string; time: number }, timeline: Timeline) {
+  const { partition, offset, host, time } = loss
+  const { events } = timeline
   const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
-  const how = event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text
-  return {
-    code: 'record-lost',
-    text: `${host} ${how}. ${meaning}`,
-    host,
-    time,
-    event,
-    ...ADDED_STEP_FIELDS,
-  } satisfies StoryStep
+  const isUnsynced = eventsAt(events, time).some(
+    index => events[index]!.code === 'machine-crash-loss' && events[index]!.host === host,
+  )
+  const why = isUnsynced ? ', which it had not synced to disk' : ''
+  const how = event === null ? `loses offset ${offset} of ${partition}${why}` : events[event]!.text
+  return { code: 'record-lost', text: `${host} ${how}.`, host, time, event, ...ADDED_STEP_FIELDS } satisfies StoryStep
 }
 
 const ADDED_STEP_FIELDS = { operation: null, source: null, isAdded: true } as const

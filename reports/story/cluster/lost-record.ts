@@ -9,6 +9,7 @@ import { isSameBatch } from '../../trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../../trace/timeline/timeline.ts'
 import { eventAt } from '../events-at.ts'
 import type { StoryStep } from '../story.ts'
+import { lossStoryStep } from './leader-appends.ts'
 import { lastIsrMemberStorySteps } from './zookeeper-steps.ts'
 
 /** Returns no steps if the finding names no partition (`key`) and offset, or if every leader had the record. */
@@ -49,7 +50,7 @@ export function lostRecordStorySteps(
   const lossSteps = lostIsrChangeStorySteps(timeline, { partition: key, host: leader, time })
   lossSteps.push(...lastIsrMemberStorySteps(timeline, key, leader, time))
   if (removal != null)
-    lossSteps.push(droppedRecordStoryStep(timeline, { partition: key, offset, host: leader, time: removal.time }))
+    lossSteps.push(lossStoryStep({ partition: key, offset, host: leader, time: removal.time }, timeline))
   lossSteps.push({ code: 'elected', leader, text, time, event: elected, operation: null, source: null, isAdded: true })
   return lossSteps
 }
@@ -92,10 +93,6 @@ interface ReplicaAtTime {
   readonly time: number
 }
 
-interface DroppedRecord extends ReplicaAtTime {
-  readonly offset: number
-}
-
 /**
  * Returns steps if the controller had removed the new leader from the ISR, and a truncation of the metadata log then
  * lost that change.
@@ -134,10 +131,4 @@ function lostIsrChangeStorySteps(timeline: Timeline, { partition, host, time }: 
       event: truncation,
     },
   ]
-}
-
-function droppedRecordStoryStep(timeline: Timeline, { partition, offset, host, time }: DroppedRecord): StoryStep {
-  const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
-  const text = `${host} ${event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text}.`
-  return { code: 'record-lost', text, host, time, event, operation: null, source: null, isAdded: true }
 }

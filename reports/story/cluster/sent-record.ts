@@ -5,6 +5,8 @@
  */
 import type { Finding } from '../../../checkers/contract.ts'
 import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
+import { listed } from '../../../src/base/text/words.ts'
+import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import type { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../../trace/timeline/timeline.ts'
 import type { PartitionOffset } from '../find-subject.ts'
@@ -14,11 +16,13 @@ import {
   lastCopyStoryStep,
   type AppendedRecord,
   leaderAppends,
+  lostCopyStorySteps,
   topicOf,
 } from './leader-appends.ts'
 import { lostRecordStorySteps } from './lost-record.ts'
-import { isRecordText, produceRequestsOf } from '../../trace/timeline/produce-requests.ts'
-import type { StoryStep } from '../story.ts'
+import { errorOfProduce, isRecordText, produceRequestsOf } from '../../trace/timeline/produce-requests.ts'
+import { eventAt } from '../events-at.ts'
+import { type StoryStep, untimedStep } from '../story.ts'
 
 interface Append extends AppendedRecord {
   /** The record's id, which is the value that the workload sent. */
@@ -52,7 +56,33 @@ export function sentRecordStorySteps(finding: Finding, timeline: Timeline, trace
     .filter(
       (loss, position, all) => ![...electionSteps, ...all.slice(0, position)].some(other => isSameLoss(other, loss)),
     )
-  return [...electionSteps, ...appended, ...truncated]
+  // The order of the retries is what reorders records.
+  const retries = isOneRecord ? [] : shown.flatMap(append => retryStorySteps(append, timeline, trace))
+  return [...electionSteps, ...retries, ...appended, ...truncated]
+}
+
+/** Tells the request that a leader has appended, if its producer had sent the record before. */
+function retryStorySteps(append: Append, timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
+  const { messages, hosts, events } = timeline
+  const { id, partition, batch, host: leader } = append
+  const request = events[eventAt(timeline, batch.from, { kind: 'appended', partition, host: leader }) ?? -1]?.message
+  const host = hosts[messages.from[request ?? -1] ?? -1]?.name
+  const requests = host === undefined ? [] : produceRequestsOf(id, host, timeline, trace)
+  const previous = requests[requests.indexOf(request!) - 1]
+  if (previous === undefined) return []
+  const time = messages.sentAt[request!]!
+  const error = errorOfProduce(previous, partition, time, timeline, trace)
+  const why = error === 0 ? '' : `, after ${error === undefined ? 'no response' : errorName(error)}`
+  const text = `${host} sends record ${id} again, to ${leader}${why}.`
+  return [
+    {
+      ...untimedStep({ code: 'sent', isRepeat: true }, text),
+      host: host!,
+      about: [partition],
+      time,
+      request: request!,
+    },
+  ]
 }
 
 const isSameLoss = ({ code, time }: StoryStep, loss: StoryStep): boolean => code === loss.code && time === loss.time
@@ -77,7 +107,7 @@ export function lastAppendOf(finding: Finding, timeline: Timeline): PartitionOff
 }
 
 /** Returns the appends in chronological order. The finding's `key` is a topic if the record's partition is unknown. */
-function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): Append[] {
+export function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): Append[] {
   const { value, values } = evidenceOf({ evidence })
   const ids = (Array.isArray(values) ? values : [value]).filter(id => typeof id === 'number')
   if (ids.length === 0 || isUsers === true) return []
@@ -91,18 +121,25 @@ function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): App
  */
 function lossStorySteps(finding: Finding, append: Append, timeline: Timeline): StoryStep[] {
   const { partition: key, offset, batch } = append
-  const loss = lastCopyStoryStep(append, `That was the last copy of record ${append.id}.`, timeline)
+  const copies = lostCopyStorySteps(append, timeline)
+  const last = copies.filter(({ time }) => time === copies.at(-1)!.time)
+  const others = last.slice(0, -1).map(({ host }) => host)
+  const meaning =
+    others.length === 0
+      ? `That was the last copy of record ${append.id}.`
+      : `So ${others.length > 1 ? 'do' : 'does'} ${listed(others)}. Those were the last copies of record ${append.id}.`
+  const loss = lastCopyStoryStep(append, meaning, timeline)
   // `lostRecordStorySteps` needs only a time at which the batch existed, so a stub step gives it that of the append.
   const electionSteps = lostRecordStorySteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
   const isLossShown = electionSteps.some(other => isSameLoss(other, loss))
   // A truncation after the final read is left out, because the election had already made the loss final.
   const seenAt = finding.steps.find(({ fact }) => fact?.code === 'final-read')?.time ?? Infinity
   const isLate = electionSteps.length > 0 && loss.time > seenAt
-  const isAcknowledged = finding.steps.some(({ fact }) => fact?.code === 'acknowledged')
-  const losses = isLossShown || isLate ? electionSteps : [...electionSteps, loss]
-  const steps = withLastDecisive(losses.toSorted((a, b) => a.time! - b.time!))
-  // The checker already has a step for a record that was acknowledged.
-  return isAcknowledged ? steps : [appendStepOf(append, [append], timeline), ...steps]
+  const earlier = copies.filter(
+    copy => copy.time < loss.time && copy.time <= seenAt && !electionSteps.some(other => isSameLoss(other, copy)),
+  )
+  const losses = [...electionSteps, ...earlier, ...(isLossShown || isLate ? [] : [loss])]
+  return [appendStepOf(append, [append], timeline), ...withLastDecisive(losses.toSorted((a, b) => a.time! - b.time!))]
 }
 
 const withLastDecisive = (steps: readonly StoryStep[]): StoryStep[] =>

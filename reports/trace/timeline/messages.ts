@@ -5,13 +5,9 @@ import type { TraceEvent } from '../../../src/simulator/trace/columnar-trace.ts'
 import { Column } from './column.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import { partitionOfMessage } from './partition-of-message.ts'
-import type { Messages } from './timeline.ts'
+import { HELD, LOST, type Messages } from './timeline.ts'
 
 type FrameEvent = Extract<TraceEvent, { readonly type: 'frame' }>
-
-/** Bits of `fate`: a fault held the message back, or it was lost. */
-const HELD = 1
-const LOST = 2
 
 /** Numbers texts in the order in which they first appear. */
 class Dictionary {

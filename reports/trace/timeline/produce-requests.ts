@@ -38,3 +38,29 @@ function holds(bytes: Uint8Array, id: number): boolean {
   }
   return false
 }
+
+interface ProduceResponse {
+  readonly responses?: readonly {
+    readonly partitionResponses: readonly { readonly index: number; readonly errorCode: number }[]
+  }[]
+}
+
+/** The error code for a partition in the response to a request; undefined: none has arrived by this time. */
+export function errorOfProduce(
+  request: number,
+  name: string,
+  time: number,
+  { messages }: Timeline,
+  trace: ColumnarTrace,
+) {
+  const { length, cause, api, arrivedAt, row } = messages
+  const partition = Number(name.slice(name.lastIndexOf('-') + 1))
+  for (let index = request + 1; index < length; index++) {
+    if (cause[index] !== request || api[index] !== api[request]! + 1) continue
+    const sent = trace.at(row[index]!)
+    if (sent.type !== 'frame' || arrivedAt[index]! < 0 || arrivedAt[index]! > time) return undefined
+    const { responses = [] } = Object(sent.frame.body) as ProduceResponse
+    return responses.flatMap(one => one.partitionResponses).find(one => one.index === partition)?.errorCode
+  }
+  return undefined
+}

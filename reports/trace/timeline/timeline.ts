@@ -172,6 +172,10 @@ export interface ShownEvent {
   readonly source: string | null
 }
 
+/** Bits of a message's `fate`: a fault held it back, or it was lost. */
+export const HELD = 1
+export const LOST = 2
+
 /** One entry a message in each column, in order of sending. Hosts are indices in `hosts`. */
 export interface Messages {
   readonly length: number
@@ -183,7 +187,7 @@ export interface Messages {
   /** Index in `apis`, doubled; 1 more for a response. */
   readonly api: ArrayLike<number>
   readonly apis: readonly string[]
-  /** Bit 0: a fault held it back. Bit 1: it was lost. */
+  /** The bits `HELD` and `LOST`. */
   readonly fate: ArrayLike<number>
   /** Index in `partitions`, which begins with '' for messages that concern none or several. */
   readonly partition: ArrayLike<number>

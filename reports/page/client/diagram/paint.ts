@@ -1,4 +1,5 @@
 /** Draws the diagram that `scene.ts` has laid out on a canvas. */
+import { HELD } from '../../../trace/timeline/timeline.ts'
 import { drawCursor, drawLine, fontOf, openSheet, type Sheet, textWidth } from './canvas.ts'
 import { cutLinksAt } from './cut-links.ts'
 import type { ExplorerState } from '../explorer-state.ts'
@@ -67,9 +68,6 @@ function paintFaintLines({ context, colours }: Sheet, lines: readonly MessageLin
   context.stroke()
   context.globalAlpha = 1
 }
-
-/** This bit of a message's `fate` is set if a fault delayed the message. */
-const HELD = 1
 
 function paintMessage(sheet: Sheet, state: ExplorerState, { message, weight, x0, y0, x1, y1 }: MessageLine): void {
   const { context } = sheet
