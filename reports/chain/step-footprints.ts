@@ -137,7 +137,9 @@ function kafkaFootprint(
   const implied =
     origin === 'input' ? partitionsOfTopicIn(step.text, timeline) : step.isAdded ? [] : [finding?.key ?? []].flat()
   const partitions = named.length > 0 ? named : implied
-  const [sent, logs, leaders] = [partitions.map(sentTo), partitions.map(logOf), partitions.map(leaderOf)]
+  const sent = partitions.map(sentTo)
+  const logs = partitions.map(logOf)
+  const leaders = partitions.map(leaderOf)
   const { code } = step
   if (code === 'elected' || OF_LEADERS.has(event?.kind ?? '')) {
     const replicas = [...hosts, ...(event?.involved ?? [])].map(replicaOn)

@@ -63,7 +63,8 @@ function outcomeOf({ end }: StoryStep, event: TimelineEvent, run: FindingRun): T
 }
 
 function lastRowAt(time: number, { trace }: FindingRun): number {
-  let [low, high] = [0, trace.length]
+  let low = 0
+  let high = trace.length
   while (low < high) {
     const middle = (low + high) >> 1
     if (trace.at(middle).time <= time) low = middle + 1

@@ -23,8 +23,8 @@ export function withHeldRequests(timeline: Timeline, details: readonly StepDetai
       return step
     }
     if (!apis.includes(held.api)) apis.push(held.api)
-    const [from, to, api] = [hostOf(held.from), hostOf(held.to), apis.indexOf(held.api) * 2]
-    const lost = { from, to, api, sentAt: held.time, arrivedAt: -1, fate: HELD | LOST, partition: 0, cause: -1 }
+    const path = { from: hostOf(held.from), to: hostOf(held.to), api: apis.indexOf(held.api) * 2 }
+    const lost = { ...path, sentAt: held.time, arrivedAt: -1, fate: HELD | LOST, partition: 0, cause: -1 }
     for (const name of COLUMNS) columns[name].push(name === 'row' ? held.row : lost[name])
     return { ...step, messages: [columns.row.length - 1] }
   })

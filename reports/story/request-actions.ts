@@ -36,8 +36,10 @@ export function requestActions(values: readonly string[], run: UserRun): Action[
   const { routine, ofTimers } = routineAmong(requests, run)
   return requests.flatMap((request, nth) => {
     const { event, ended, error, attempt } = request
-    const what = request.kind === 'call' ? callText(request) : statementText(request, values)
-    const text = `${run.nameOf(event.host)} ${what}${delayText(request, run)}`
+    // That such a request gets no response is the doing of a later fault, which has a step of its own.
+    const isHeld = heldRequestOf(event, run)?.lostAt !== undefined
+    const what = request.kind === 'call' ? callText(request) : statementText(request, values, isHeld)
+    const text = `${run.nameOf(event.host)} ${what}${isHeld ? '' : delayText(request, run)}`
     const code = isWrite(request) ? 'written' : isAcknowledged(request) ? 'row-read' : 'query-failed'
     const action: Action = {
       ...actionAt({ code }, text, request, ended),
@@ -71,7 +73,6 @@ function executionActions(request: UserRequest, later: readonly UserRequest[], r
 /** Says how long a response has taken, or has been missing, if that is long. */
 function delayText(request: UserRequest, { timeline, trace }: ServiceRun): string {
   const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, request))
-  if (heldRequestOf(request.event, { timeline, trace })?.lostAt !== undefined) return ': the request is held up'
   const waited = (timeline.events[request.ended ?? -1]?.time ?? stop?.event.time ?? timeline.end) - request.event.time
   if (waited < LATE_US) return ''
   return request.ended === undefined ? ` in ${duration(waited)}` : ` (after ${duration(waited)})`
@@ -88,12 +89,12 @@ function callText({ attempt, given, got, error, ended }: UserRequest): string {
   return `${call}, but gets ${error?.startsWith('status') === true && got !== '' ? short(got) : (error ?? 'no response')}`
 }
 
-function statementText(request: UserRequest, values: readonly string[]): string {
+function statementText(request: UserRequest, values: readonly string[], isHeld: boolean): string {
   const { given, got, error, ended } = request
   const { query, transaction, outcome } = request.attempt!
   const statement = `runs \`${short(given)}\`${transaction ? ` in transaction ${transaction.number}` : ''}`
   if (error !== undefined) return `${statement}, but gets the error ${short(error)}`
-  if (ended === undefined) return `${statement}, but gets no response`
+  if (ended === undefined) return `${statement}, but ${isHeld ? 'the request is held up' : 'gets no response'}`
   if (isOfSession(request) && given.toUpperCase().startsWith(got)) return statement
   const rows = got.includes('{') ? rowsIn(got) : []
   // The trace keeps only the first rows of a long result.

@@ -37,7 +37,8 @@ export function happenedBefore(
       places.flatMap((place, index) => place[side].map(point => ({ ...point, index }))),
       ({ row }) => row,
     )
-  const [starts, ends] = [byRow('from'), byRow('to')]
+  const starts = byRow('from')
+  const ends = byRow('to')
   const flow = new Flow(places, trace, timeline)
   const reached = places.map(() => 0n)
   const last = [...ends.keys()].reduce((a, b) => Math.max(a, b), -1)

@@ -118,7 +118,8 @@ function commitStorySteps(input: PartitionOffset, attempt: Operation, removal: S
   const { events, messages, hosts } = run.timeline
   const client = attempt.node!
   const until = endOf(attempt, run.history)
-  const [sender, api] = [hosts.findIndex(({ name }) => name === client), messages.apis.indexOf('TxnOffsetCommit') * 2]
+  const sender = hosts.findIndex(({ name }) => name === client)
+  const api = messages.apis.indexOf('TxnOffsetCommit') * 2
   const requests: Record<string, unknown>[] = []
   for (let one = 0; one < messages.length && messages.sentAt[one]! <= until; one++) {
     if (messages.from[one] !== sender || messages.api[one] !== api || messages.sentAt[one]! < attempt.time) continue

@@ -5,7 +5,7 @@ import { withHandover } from './handover-steps.ts'
 import { withReplicaSteps } from './replica-steps.ts'
 import { staleViewStorySteps } from './stale-view.ts'
 
-export const withMechanism = (steps: readonly StoryStep[], run: StoryRun): StoryStep[] => [
+export const withStateChanges = (steps: readonly StoryStep[], run: StoryRun): StoryStep[] => [
   ...withHandover(withReplicaSteps(steps, run), run),
   ...staleViewStorySteps(steps, run),
 ]

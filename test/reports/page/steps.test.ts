@@ -84,11 +84,12 @@ it('follows a truncation to the crash before it, and not to the one after it', L
       /broker-1 truncates/,
       /broker-3 becomes the leader/,
       /Fault: broker-2 crashes/,
+      /broker-2 appends/,
       /client-1 sends/,
-      /the fault in step 3,/,
+      /the fault in step 4,/,
     ].map(line => expect.stringMatching(line)),
   )
-  expect(whyLines(report)!.at(-1)).toBe('It goes back to the faults in steps 3 and 6, and to the input in step 1.')
+  expect(whyLines(report)!.at(-1)).toBe('It goes back to the faults in steps 4 and 7, and to the input in step 1.')
 })
 
 it('says why a failing service has no comparison with the reference run', () => {
