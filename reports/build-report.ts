@@ -29,6 +29,7 @@ import {
   type StorySection,
   type VerdictSection,
 } from './report-model.ts'
+import { isLossOfPowerFailure } from './story/fault-details.ts'
 import { keyEvents } from './story/key-events.ts'
 import { acceptingSetting, isUserAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
@@ -259,7 +260,12 @@ function storySection({ before, after, executions, cutShort, remaining, removed 
     ],
     executions,
     cutShort,
-    remaining: remaining.map(({ element, text, without }) => ({ kind: element.kind, text, without })),
+    remaining: remaining.map(({ element, text, without }) => ({
+      kind: element.kind,
+      text,
+      without,
+      ...(element.kind === 'choice' && isLossOfPowerFailure(element.key) && { isDetail: true as const }),
+    })),
     removed,
   }
 }

@@ -8,6 +8,8 @@ export type Need = 'needed' | 'not needed' | 'not tested'
 
 export const NONE_TESTED = 'Which of them are needed was not tested.'
 
+const isFault = ({ kind, isDetail }: Remaining): boolean => kind === 'fault' || (kind === 'choice' && !isDetail)
+
 /**
  * @param injected number of faults that fired
  * @param hasConditions whether the plan has conditions, which may bring faults of their own, such as a deploy
@@ -22,7 +24,7 @@ export function faultSentence(
     return injected === 0
       ? 'None: no fault fired.'
       : `${injected} fault${injected === 1 ? '' : 's'} fired; the plan was not shrunk.`
-  const faults = remaining.filter(({ kind }) => kind === 'fault' || kind === 'choice')
+  const faults = remaining.filter(isFault)
   const settings = remaining.filter(({ kind, without }) => kind === 'setting' && without === 'passes')
   const also = settings.length === 0 ? '' : ` It needs ${settings.map(({ text }) => text).join(', and ')}.`
   const none = hasConditions && injected > 0 ? 'None beyond its conditions.' : 'None: it happens without any fault.'
@@ -37,7 +39,7 @@ export function faultSentence(
 export function faultList({ story, whatIf, firedFaults }: ReportModel): { text: string; need: Need }[] {
   const faults: readonly Remaining[] =
     story.remaining.length > 0
-      ? story.remaining.filter(({ kind }) => kind === 'fault' || kind === 'choice')
+      ? story.remaining.filter(isFault)
       : firedFaults.map(text => ({ text, kind: 'fault', without: 'not tested' }))
   const runs = matchVariants(faults, whatIf).ofElements
   return faults.map((fault, index) => ({ text: fault.text, need: needOf(fault, runs[index]) }))

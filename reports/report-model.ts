@@ -190,6 +190,8 @@ export interface StorySection {
   readonly remaining: readonly {
     readonly text: string
     readonly kind: string
+    /** It says how much a power failure has lost, and is no further fault. */
+    readonly isDetail?: true
     /** How the run ends if only this element is removed from the plan. */
     readonly without: 'passes' | 'still fails' | 'not tested'
   }[]

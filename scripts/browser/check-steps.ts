@@ -115,7 +115,7 @@ function checkWhy({ chain, ending }: Shown, number: number, texts: readonly stri
   if (chain.length > 0) assert.equal(chain[0], number, `${where} begins at that step`)
   assert.match(
     ending,
-    /^This step (?:is a fault|is an input|reads an input)|^It goes back to the (?:fault|input)|needed no fault/,
+    /^This step (?:is a fault|is an input|reads an input)|^It goes back to the (?:fault|input)|needed no fault|^No fault is known/,
     where,
   )
   for (const origin of ending.match(/\d+/g) ?? []) assert.ok(chain.includes(Number(origin)), `${where} lists ${origin}`)
