@@ -14,7 +14,14 @@ export function stepCauses(story: readonly StoryStep[], run: StoryRun): StepCaus
   const { timeline, trace, history } = run
   const footprints = footprintsOf(story, run)
   const places = story.map(step => placeOfStep(step, story, run))
-  const isBefore = happenedBefore(places, trace, timeline)
+  const isTracedBefore = happenedBefore(places, trace, timeline)
+  // The trace may have no row between two steps that a host takes without an event.
+  const isBefore = (earlier: number, later: number): boolean => {
+    const { actor } = footprints[earlier]!
+    const { event, time } = story[earlier]!
+    const isOfSameHost = actor !== undefined && actor === footprints[later]!.actor && event === null && earlier < later
+    return isTracedBefore(earlier, later) || (isOfSameHost && time !== null && time <= (story[later]!.time ?? time))
+  }
   const hasMarks = story.some(({ isOnChain }) => isOnChain)
   const firstFault = timeline.events.find(({ kind, code }) => kind === 'fault' || code === 'fault')
   const firstFaultStep = footprints.findIndex(({ origin }) => origin === 'fault')

@@ -29,7 +29,7 @@ export function placeOfStep(step: StoryStep, story: readonly StoryStep[], run: F
   const { events, hosts } = run.timeline
   const event = events[step.event ?? -1]
   const fault = faultOfStep(step, run.timeline)
-  if (fault !== undefined) return { from: [], to: [], fault }
+  if (fault !== undefined) return { from: event?.kind === 'stopped' ? [pointOf(event)] : [], to: [], fault }
   if (event?.code === 'random-choice') return { from: event.involved.map(host => ({ host, row: event.row })), to: [] }
   const host = hostOfStep(step, run)
   // A step that no host takes is the checker's view of the whole run.

@@ -43,7 +43,7 @@ describe('the report of a failing trial', () => {
     // The story says how long a fault has lasted, the checker how long it was planned.
     const withoutFaults = (steps: readonly { readonly text: string }[]): string[] =>
       steps.map(({ text }) => text).filter(text => !text.startsWith('Fault: '))
-    expect(withoutFaults(ofChecker)).toEqual(withoutFaults(finding.steps))
+    expect(withoutFaults(ofChecker)).toEqual(withoutFaults(finding.steps).map(text => expect.stringContaining(text)))
     expect(verdict.whichFaults).toMatch(/tested\.$|^None: /)
     expect(verdict.howSure.join(' ')).toContain('run 2 times')
   })

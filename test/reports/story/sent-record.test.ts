@@ -54,7 +54,7 @@ it('the decisive step of a duplicate is the second append', LONG, async () => {
 })
 
 it(
-  "the decisive step of a zombie's duplicate output is the end of its attempt, although that began first",
+  "the decisive step of a zombie's duplicate output is the commit of its offset, although its attempt began first",
   LONG,
   async () => {
     const { story } = await runOf('reports/plans/zombie', 'duplicate-output')
@@ -63,8 +63,9 @@ it(
       ['output-begun', 'client-1', undefined],
       ['output-begun', 'client-2', undefined],
       ['output-written', 'client-2', undefined],
-      ['output-written', 'client-1', true],
+      ['output-written', 'client-1', undefined],
     ])
+    expect(story.find(({ isDecisive }) => isDecisive)).toMatchObject({ code: 'committed', client: 'client-1' })
   },
 )
 
