@@ -1,11 +1,26 @@
-/** Tells a power failure once: how much of each file it loses is a random event, but no further fault. */
+/** Tells a fault once, and before the loss that it causes in the same instant. */
 import type { FindingRun } from './checker-steps.ts'
 import type { StoryStep } from './story.ts'
 
 /** @param key of a random event (src/simulator/kernel/choices.ts) */
 export const isLossOfPowerFailure = (key: string): boolean => key.startsWith('lossy:')
 
-export function withoutFaultDetails(story: readonly StoryStep[], { timeline, trace }: FindingRun): StoryStep[] {
+export function withFaultsInOrder(story: readonly StoryStep[], run: FindingRun): StoryStep[] {
+  const steps = withoutDetails(story, run)
+  const isFault = ({ event }: StoryStep): boolean => run.timeline.events[event ?? -1]?.code === 'fault'
+  // A loss has no event of its own by which it could be sorted.
+  const placeOf = (step: StoryStep, position: number): number =>
+    step.code === 'record-lost' && step.event === null
+      ? Math.max(position, steps.findLastIndex(other => other.time === step.time && isFault(other)) + 0.5)
+      : position
+  return steps
+    .map((step, position) => ({ step, place: placeOf(step, position) }))
+    .sort((a, b) => a.place - b.place)
+    .map(({ step }) => step)
+}
+
+/** How much of each file a power failure loses is a random event, but no further fault. */
+function withoutDetails(story: readonly StoryStep[], { timeline, trace }: FindingRun): StoryStep[] {
   const { events } = timeline
   const faultOf = (step: StoryStep): StoryStep | undefined => {
     const event = events[step.event ?? -1]

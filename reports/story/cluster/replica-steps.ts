@@ -24,8 +24,9 @@ export function withReplicaSteps(steps: readonly StoryStep[], run: StoryRun): St
   const holders = replicasWith(append, timeline).flatMap(({ host, cell }) => (cell.from <= time ? host : []))
   const lacking = replicas.filter(host => !holders.includes(host))
   if (lacking.length === 0) return [...steps, ...fences]
-  const isOfLeader = acksOf(append, run) === 1
-  const isWholeIsr = isr.length > 0 && isr.every(host => holders.includes(host))
+  const acks = acksOf(append, run)
+  const isOfLeader = acks === 1
+  const isWholeIsr = acks === -1 && isr.length > 0 && isr.every(host => holders.includes(host))
   const why = isOfLeader ? ': acks=1 waits for no follower' : isWholeIsr ? ': acks=all waits only for the ISR' : ''
   const { process } = timeline.hosts.find(({ name }) => name === append.host)!
   const sent = valueAt(process, time)?.status === 'down' ? ` The response had left before ${append.host} stopped.` : ''

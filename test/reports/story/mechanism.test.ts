@@ -125,6 +125,12 @@ describe('a counterexample', LONG, () => {
     expect(why(/delivery 2/)).toMatch(/client-1 is down, and has not acknowledged it.*crashes/s)
   })
 
+  it('has a power failure before the loss that it causes in the same instant', async () => {
+    const { expectInOrder, why } = readerOf(await tracedPlan('epoch-given-twice'))
+    expectInOrder(/a power failure stops broker-2/, /broker-2 loses offset/)
+    expect(why(/broker-2 loses offset/)).toMatch(/power failure/)
+  })
+
   it('of KIP-101 has both last copies, and no request from the metadata log', async () => {
     const { requestsOf } = readerOf(await tracedPlan('kip-101-truncation-to-high-watermark'))
     expect(requestsOf(/broker-3 truncates .* So does broker-2. Those were the last copies/)).toEqual([])
