@@ -11,11 +11,13 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { suiteQuestion } from '../chain/suite-question.ts'
 import { checkerStorySteps, namesInSteps } from './checker-steps.ts'
+import { withFaultsInOrder } from './fault-details.ts'
 import { faultStorySteps } from './fault-steps.ts'
 import { expiredStateStorySteps } from './cluster/expired-state.ts'
 import { programsOf, withProgram, isHarness } from './host-names.ts'
 import type { SentInput } from './input-steps.ts'
 import { leaderChangeStorySteps } from './cluster/leader-changes.ts'
+import { withStateChanges } from './cluster/mechanism.ts'
 import { monitorStory } from './cluster/monitor-steps.ts'
 import { withOutputs, withSkippedInput } from './output-steps.ts'
 import { findRemoved, type RecordRemovals, removedRecordStorySteps } from './cluster/removed-record.ts'
@@ -75,12 +77,12 @@ export function buildStory(input: StoryInput): StoryStep[] {
   const question = suiteQuestion(run)
   // The findings of a user's own check have the workload's name in `checker`.
   const isOfUser = (finding.checker === plan.workload && !isShipped) || callEvidenceOf(finding) !== undefined
-  if (isOfUser || question !== undefined) return userStory(question, run)
+  if (isOfUser || question !== undefined) return withFaultsInOrder(userStory(question, run), run)
   const violation = violationOf(finding)
   const draft = violation === undefined ? draftStory(run) : monitorStory(draftStory(run), violation, run)
   const steps = withDecisiveStep(sortSteps(withoutRepeats(draft)), run)
   const faults = [faultStorySteps, buggifyStorySteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: steps }))
-  return withDecisiveStep(sortSteps(withoutRepeats([...steps, ...faults])), run)
+  return withDecisiveStep(withFaultsInOrder(sortSteps(withoutRepeats([...steps, ...faults])), run), run)
 }
 
 /** Drafts a story from the checker's steps, the steps about the record, the faults and the most relevant events. */
@@ -103,7 +105,7 @@ function draftStory(run: StoryRun): StoryStep[] {
   const sequenceResets = sequenceResetStorySteps(finding, isNamed, timeline, trace)
 
   const merged = mergeSteps(withoutGapStep(fromChecker, removed, timeline), brokerSteps)
-  const main = [...merged, ...leaderChangeStorySteps(finding, merged, timeline)]
+  const main = withStateChanges([...merged, ...leaderChangeStorySteps(finding, merged, timeline)], run)
   const faults = faultStorySteps(finding, { ...run, story: main })
   const steps = [...withoutSurplusReads(main, MAX_STEPS - faults.length), ...faults, ...sequenceResets]
 

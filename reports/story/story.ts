@@ -92,6 +92,8 @@ export type StoryStep = StoryFact & {
   readonly event: number | null
   /** The index of the event with the response to its request, if it got one. */
   readonly end?: number
+  /** The index of the message that the step is about, if neither an event nor an operation leads to it. */
+  readonly request?: number
   /** In the story of a user's code, the indices of all events that the step tells. */
   readonly told?: readonly number[]
   /** The index of the step's operation in the history, if it has one. */
