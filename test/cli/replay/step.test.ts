@@ -110,7 +110,7 @@ describe('trial why', () => {
     )
     expect(broke).toMatchObject({ code: 0, stderr: '' })
     expect(broke!.stdout).toMatch(
-      /^Acknowledged record 1 on orders-0 was never seen\.\n 9 {2}6\.968800s {2}The final read[^]+the faults in steps 3 and 6/,
+      /^Acknowledged record 1 on orders-0 was never seen\.\n10 {2}6\.968800s {2}The final read[^]+the faults in steps 4 and 7/,
     )
     expect(event!.stdout).toMatch(/^ 1 {2}2\.922500s {2}broker-2 +fault: [\s\S]+broker-1 +leads orders-0 in epoch 2/)
     expect(none).toMatchObject({ code: 64, stderr: expect.stringContaining('the next event is at 3.991500s') })
