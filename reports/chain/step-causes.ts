@@ -6,11 +6,11 @@ import { heldRequestOf } from '../story/held-request.ts'
 import { isHarness } from '../story/host-names.ts'
 import type { StoryStep } from '../story/story.ts'
 import { happenedBefore } from '../trace/happened-before.ts'
-import { type Footprint, footprintsOf, type StoryRun } from './step-footprints.ts'
+import { type Footprint, footprintsOf, type FootprintRun } from './step-footprints.ts'
 import { placeOfStep } from './step-places.ts'
 import type { StepCauses } from './why-chain.ts'
 
-export function stepCauses(story: readonly StoryStep[], run: StoryRun): StepCauses[] {
+export function stepCauses(story: readonly StoryStep[], run: FootprintRun): StepCauses[] {
   const { timeline, trace, history } = run
   const footprints = footprintsOf(story, run)
   const places = story.map(step => placeOfStep(step, story, run))
@@ -72,7 +72,7 @@ const numbersOf = (positions: readonly number[]): number[] => positions.map(posi
  * A story ends with its finding, which follows from all the steps that the story has marked. Without marks, that holds
  * for what the final read or a monitor sees, but not for one more thing that a client or a broker does.
  */
-function isConclusion(story: readonly StoryStep[], index: number, { actor }: Footprint, run: StoryRun): boolean {
+function isConclusion(story: readonly StoryStep[], index: number, { actor }: Footprint, run: FootprintRun): boolean {
   const { time, isOnChain, isAdded, operation } = story[index]!
   if (index < story.findLastIndex(step => step.time !== null)) return false
   if (time === null) return true
@@ -81,7 +81,7 @@ function isConclusion(story: readonly StoryStep[], index: number, { actor }: Foo
 }
 
 /** Returns whether the step reads a record that the trial has sent. */
-function readsInput({ event: index }: StoryStep, { timeline, history }: StoryRun): boolean {
+function readsInput({ event: index }: StoryStep, { timeline, history }: FootprintRun): boolean {
   const event = timeline.events[index ?? -1]
   if (event?.code !== 'client-polled') return false
   return history.some(({ type, f, value }) => {

@@ -16,7 +16,7 @@ import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { faultOfStep, hostOfStep, requestEventOf } from './step-places.ts'
 import type { StepCauses } from './why-chain.ts'
 
-export interface StoryRun extends FindingRun {
+export interface FootprintRun extends FindingRun {
   readonly finding?: Finding | undefined
 }
 
@@ -42,7 +42,7 @@ const replicaOn = (host: string): string => `replica on ${host}`
 /** What the code of a process remembers. */
 const memoryOf = (host: string): string => `memory of ${host}`
 
-export function footprintsOf(story: readonly StoryStep[], run: StoryRun): Footprint[] {
+export function footprintsOf(story: readonly StoryStep[], run: FootprintRun): Footprint[] {
   const footprints: Footprint[] = []
   for (const step of story) {
     const hit = hostsHitIn(step, run.timeline)
@@ -76,7 +76,7 @@ function faultFootprint(hit: readonly string[], earlier: readonly Footprint[], t
 const groupsOf = (host: string, { groups }: Timeline): string[] =>
   Object.keys(groups).filter(id => Object.values(groups[id]!.members).some(member => member.host === host))
 
-function footprintOf(step: StoryStep, story: readonly StoryStep[], run: StoryRun): Footprint {
+function footprintOf(step: StoryStep, story: readonly StoryStep[], run: FootprintRun): Footprint {
   const { timeline, history } = run
   const event = requestEventOf(step, timeline.events)
   const actor = hostOfStep(step, run)
@@ -107,7 +107,7 @@ function footprintOf(step: StoryStep, story: readonly StoryStep[], run: StoryRun
   }
 }
 
-function invocationOf(operation: number, history: StoryRun['history']): number {
+function invocationOf(operation: number, history: FootprintRun['history']): number {
   const { type, process } = history[operation] ?? {}
   if (type === 'invoke') return operation
   return history.findLast(one => one.index < operation && one.process === process)?.index ?? operation
@@ -128,7 +128,7 @@ function kafkaFootprint(
   step: StoryStep,
   event: TimelineEvent | undefined,
   { actor = '', origin, hosts }: Pick<Footprint, 'actor' | 'origin'> & { readonly hosts: readonly string[] },
-  { timeline, finding }: StoryRun,
+  { timeline, finding }: FootprintRun,
 ): Names {
   const about = [...(event?.about ?? []), ...(step.about ?? [])]
   const others = about.filter(name => !(name in timeline.partitions))
@@ -198,7 +198,7 @@ const isRead = ({ code }: StoryStep, event: TimelineEvent | undefined): boolean 
   event?.kind === 'polled' || code === 'read' || ['final-read', 'output-begun', 'record-missed'].includes(code)
 
 /** An input is a record, a request or an operation that the trial has generated. */
-function isInput(step: StoryStep, story: readonly StoryStep[], { timeline, history }: StoryRun): boolean {
+function isInput(step: StoryStep, story: readonly StoryStep[], { timeline, history }: FootprintRun): boolean {
   const { code, operation, event } = step
   if (code === 'invoked' || timeline.events[event ?? -1]?.code === 'service-requested') return true
   const { type, f } = history[operation ?? -1] ?? {}

@@ -6,7 +6,7 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 
-export interface HeldRequest {
+interface HeldRequest {
   /** The id of the hold among the faults. */
   readonly hold: number
   /** The host for which the request is meant; null for an HTTP call. */
