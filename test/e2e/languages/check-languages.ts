@@ -115,7 +115,10 @@ async function convictsUnconfigured({ folder: own, planted: [variable, value], c
   const cwd = join(folder, own)
   const file = join(cwd, 'trial.config.ts')
   rmSync(file, { force: true })
-  const { code, stdout, stderr } = withAcceptedLines(cwd, await trial(cwd, ['init', ...(command ? ['--', ...command] : [])]))
+  const { code, stdout, stderr } = withAcceptedLines(
+    cwd,
+    await trial(cwd, ['init', ...(command ? ['--', ...command] : [])]),
+  )
   if (code !== 0) throw new Error(`trial init ended with ${code}\n${stdout}${stderr}`)
   writeFileSync(file, readFileSync(file, 'utf8').replace('env: {', `env: { ${variable}: '${value}',`))
   const [failure] = (await run(cwd, [])).failures
