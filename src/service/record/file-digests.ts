@@ -1,6 +1,7 @@
 /** Stands for a file in which no side effect of an input can be told apart, such as a counter or an embedded database. */
 import { createHash } from 'node:crypto'
 import { groupBy } from '../../base/group-by.ts'
+import { parseSink } from '../../base/names/sink-name.ts'
 import { isText } from '../definition/feeds/encoded-ids.ts'
 
 export interface FileDigest {
@@ -23,11 +24,17 @@ export const digestOf = (name: string, sink: string, bytes: Uint8Array | undefin
 
 const MAX_SINKS_OF_FOLDER = 3
 
-/** Groups the files by their entry in `sinks`. An embedded database fills a folder, which one entry should cover. */
-export function byEntry(files: readonly FileDigest[]): ReadonlyMap<string, readonly FileDigest[]> {
-  const folderOf = ({ sink }: FileDigest): string => sink.replace(/^(file \{disk\}\/[^/]+\/).*/s, '$1*')
-  const inFolder = groupBy(files, folderOf)
-  const isCrowded = (folder: string): boolean =>
-    new Set(inFolder.get(folder)!.map(({ sink }) => sink)).size > MAX_SINKS_OF_FOLDER
-  return groupBy(files, file => (isCrowded(folderOf(file)) ? folderOf(file) : file.sink))
+/**
+ * Groups files by their entry in `sinks`. One entry should cover a folder that an embedded database fills, or temporary
+ * files whose names never recur. It names the innermost folder that has many of them.
+ */
+export function byEntry<File extends { readonly sink: string }>(files: readonly File[]): ReadonlyMap<string, File[]> {
+  const entries = new Map<string, string>()
+  const sinks = [...new Set(files.map(({ sink }) => sink))].filter(sink => parseSink(sink).kind === 'file')
+  const folders = sinks.flatMap(sink => [...sink.matchAll(/(?<! )\//g)].map(({ index }) => sink.slice(0, index + 1)))
+  for (const folder of [...new Set(folders)].sort((a, b) => b.length - a.length)) {
+    const inside = sinks.filter(sink => sink.startsWith(folder) && !entries.has(sink))
+    if (inside.length > MAX_SINKS_OF_FOLDER) for (const sink of inside) entries.set(sink, `${folder}*`)
+  }
+  return groupBy(files, ({ sink }) => entries.get(sink) ?? sink)
 }

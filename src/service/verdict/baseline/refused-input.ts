@@ -50,7 +50,9 @@ export function deadLettered(steps: readonly LocatedStep[], run: RunObservation)
     const text = ofConnection === undefined ? ofInput : `${counted}, and ${ofConnection}${otherwise}`
     const isOfSamples = !isAll && ofConnection === undefined && first.sample !== undefined && first.record !== undefined
     const declaration = isOfSamples && { acceptInFeed: deadLetteredLine(first, own), topic: source }
-    return { code: 'dead-lettered', sink, text, ...(declaration && { declaration }) }
+    // `trial init` may have guessed the role.
+    const orResult = namesDeadLetters(sink) ? '' : `. If ${sink} holds results, give it the role 'result'`
+    return { code: 'dead-lettered', sink, text: text + orResult, ...(declaration && { declaration }) }
   }
   return undefined
 }

@@ -31,7 +31,10 @@ export async function withUnlistedSinks(
   const files = [...byEntry(differing.filter(({ sink }) => !undecided.includes(sink)))]
   const withLines = files.flatMap(([entry, all]) => (all.every(({ hasLines }) => hasLines) ? entry : []))
   const unreadable = files.flatMap(([entry]) => (withLines.includes(entry) ? [] : entry))
-  const text = [choiceText([...undecided, ...withLines], sinks), unreadableText(unreadable, sinks)].flat().join('. ')
+  const withIds = byEntry(undecided.map(sink => ({ sink }))).keys()
+  const text = [choiceText([...new Set([...withIds, ...withLines])], sinks), unreadableText(unreadable, sinks)]
+    .flat()
+    .join('. ')
   const known = [...state.coverage, ...coverage]
   const uncompared = onlyAfterFaults
     .filter(sink => !known.some(one => one.sink === sink))

@@ -65,6 +65,12 @@ it('one entry covers a folder of many files, but not one of a few', () => {
   expect([...byEntry(files).keys()]).toEqual(entries)
 })
 
+it('one entry covers temporary files with random names', () => {
+  const names = ['/tmp/tmpk3j.pdf', '/tmp/tmpxqa.pdf', '/tmp/render-aZ3/out', '/tmp/render-kQp/out', '/home/a', '/b']
+  const entries = byEntry(names.map(name => ({ sink: `file ${name}` }))).keys()
+  expect([...entries]).toEqual(['file /tmp/*', 'file /home/a', 'file /b'])
+})
+
 it('no link is followed', () => {
   const real = diskWith({ ledger: LINE })
   const disk = emptyFolder()
