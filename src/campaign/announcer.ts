@@ -3,16 +3,16 @@
  * whichever reporters there are, so that every log has them and no format gets them.
  */
 import type { Workload } from '../../workloads/contract.ts'
-import { earlyLines } from '../replay/early-lines.ts'
+import { earlyLine } from '../replay/early-line.ts'
 import { type Home, homeOf, reproduceLines } from '../replay/reproduce-lines.ts'
-import { LONGEST_UNSHRUNK_TOKEN, type SeededFailure } from '../replay/run-store/report-failure.ts'
+import type { SeededFailure } from '../replay/run-store/report-failure.ts'
 import { DEFAULT_OUT } from '../replay/run-store/write-artifacts.ts'
 import { trialCommand } from '../replay/shell-command.ts'
 import type { CampaignOutput } from './subjects/core/output.ts'
 import { isMinor, MIN_TRIALS_BEFORE_MINOR } from './subjects/simulation/simulated-subject.ts'
 import type { TrialSummary } from './subjects/trial-summary.ts'
 import { reasonOf } from '../trial/same-failure.ts'
-import { firstBad } from '../trial/trial-result.ts'
+import { seedOf } from '../stored/seeds/portable-seed.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 
 export class Announcer {
@@ -21,7 +21,7 @@ export class Announcer {
   private readonly signal: AbortSignal | undefined
   /** The smallest plan of each announced failure that has no story yet, by the index of its trial. */
   private readonly waiting = new Map<number, SeededFailure>()
-  private readonly printed = new Set<string | undefined>()
+  private readonly printed = new Set<string>()
   private readonly reasons = new Set<string>()
   /** The indices of the announced trials. */
   private readonly announced = new Set<number>()
@@ -50,15 +50,12 @@ export class Announcer {
     const { failure } = summary
     if (failure === undefined) return
     this.unexplained = summary.index
-    const { workload, home } = this.definitionOf(failure)
-    const isBySeed = this.request.announcesSeeds === true
-    const command = isBySeed ? undefined : shortCommand(failure, home)
+    const { workload } = this.definitionOf(failure)
     const reason = reasonOf(workload.name, failure.finding)
     if (!this.reasons.has(reason)) {
       this.reasons.add(reason)
       this.announced.add(summary.index)
-      this.printed.add(command)
-      this.output.warn(earlyLines(failure, workload, command, this.request.shrinkBudget > 0))
+      this.output.warn(earlyLine(failure, workload, `seed ${seedOfFailure(failure)}`))
     }
     this.update(summary)
   }
@@ -102,12 +99,15 @@ export class Announcer {
     if (this.signal?.aborted === true) this.printTokens()
   }
 
-  finished({ index, seed, failure, isRepeated, unexplained }: TrialSummary): void {
+  finished({ index, failure, isRepeated, unexplained }: TrialSummary): void {
     this.waiting.delete(index)
     if (this.unexplained === index) this.unexplained = undefined
-    if (failure !== undefined && unexplained !== undefined && isRepeated !== true)
+    const wasAnnounced = this.announced.delete(index)
+    if (failure === undefined) return
+    const seed = seedOfFailure(failure)
+    if (unexplained !== undefined && isRepeated !== true)
       this.output.warn(`warning: seed ${seed} has failed, but a further run with it did not finish: ${unexplained.why}`)
-    if (this.announced.delete(index) && failure !== undefined && isRepeated === true)
+    if (wasAnnounced && isRepeated === true)
       this.output.warn(`a later trial also shows ${failure.finding.anomaly}, and is reported in place of seed ${seed}`)
   }
 
@@ -117,7 +117,7 @@ export class Announcer {
       const command = tokenCommand(failure, this.definitionOf(failure).home)
       if (command === undefined || this.printed.has(command)) continue
       this.printed.add(command)
-      this.output.warn(`the smallest plan so far of seed ${failure.plan.seed}: ${command}`)
+      this.output.warn(`the smallest plan so far of seed ${seedOfFailure(failure)}: ${command}`)
     }
   }
 
@@ -131,12 +131,4 @@ function tokenCommand({ token: target, finding: { anomaly } }: SeededFailure, ho
   return target && reproduceLines({ home, target, anomaly, expect: anomaly }).command
 }
 
-/** The seed stands for a long token, unless its replay would report another finding of the trial. */
-function shortCommand(failure: SeededFailure, home: Home): string | undefined {
-  const { token = '', origin, result, finding } = failure
-  const { anomaly } = finding
-  const byToken = tokenCommand(failure, home)
-  const bySeed = origin && reproduceLines({ home, target: undefined, origin, anomaly, expect: anomaly }).command
-  const prefersSeed = token.length > LONGEST_UNSHRUNK_TOKEN && firstBad(result)?.anomaly === anomaly
-  return prefersSeed ? (bySeed ?? byToken) : (byToken ?? bySeed)
-}
+const seedOfFailure = ({ plan, origin }: SeededFailure): string => seedOf({ seed: plan.seed, origin })

@@ -132,27 +132,20 @@ export interface KnownIssueFinding extends KnownCause {
   readonly command?: string
 }
 
-/** Limit of seeds in a text; the JSON reporter lists all seeds. */
-const MAX_SEEDS = 3
-
-/** "9 more trials fail alike: seeds a, b, c"; undefined for a failure that occurred once. */
+/** "9 more trials fail alike"; undefined for a failure that occurred once. The JSON reporter lists their seeds. */
 export function othersOf({ others, unlisted = 0 }: DistinctFailure): string | undefined {
   const all = others.length + unlisted
   if (all === 0) return undefined
-  const seeds = others.slice(0, MAX_SEEDS).map(({ seed, portableSeed = seed }) => portableSeed)
-  const rest = all - seeds.length
   const { length: untraced } = others.filter(({ isUntraced }) => isUntraced)
   const doubt = untraced === 0 ? '' : ` (${untraced} not traced, so the cause may differ)`
-  const alike = `${count(all, 'more trial fails', 'more trials fail')} alike${doubt}`
-  if (seeds.length === 0) return alike
-  return `${alike}: seed${all === 1 ? '' : 's'} ${seeds.join(', ')}${rest === 0 ? '' : ` and ${rest} more`}`
+  return `${count(all, 'more trial fails', 'more trials fail')} alike${doubt}`
 }
 
 /** The command for the seed of a failure, or else the seed, unless its text has that already. */
 export const seedLines = ({ seed, origin, seedCommand = seedOf({ seed, origin }), text }: DistinctFailure): string[] =>
   text.includes(`  ${seedCommand}`) ? [] : [`  seed    ${seedCommand}`]
 
-/** The text of a failure, with its seed and the seeds of the other trials that failed for the same reason. */
+/** The text of a failure, with its seed and the number of other trials that failed for the same reason. */
 export function failureText(failure: DistinctFailure): string {
   const others = othersOf(failure)
   const seed = failure.origin && failure.text.includes(seedOf(failure)) ? [] : seedLines(failure)

@@ -26,8 +26,6 @@ export interface CampaignRequest {
   readonly configFile: string | undefined
   /** The test that defines the workloads. */
   readonly test?: TestCase | undefined
-  /** True: a failure is announced by its seed alone, because the caller prints its commands at the end. */
-  readonly announcesSeeds?: boolean
   readonly workloads: readonly Workload[]
   readonly generate: GenerateOptions
   /** Infinity: until the campaign is stopped. */

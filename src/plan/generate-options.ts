@@ -191,7 +191,7 @@ export interface GenerateOptions {
    */
   readonly brokers: number
   /** If set, a user's workload gets only random settings that give the guarantees in its `requires`. */
-  readonly givesRequired?: true
+  readonly givesRequired?: boolean
   /** If set, only small plans with this fault sequence are generated. */
   readonly small?: SmallPlan
   /** If true, no timeout is scaled down from Kafka's default by a larger factor than the broker session timeout. */

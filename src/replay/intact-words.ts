@@ -5,18 +5,22 @@ import {
   isLibraryToken,
   isPortableSeed,
   isToken,
+  SHORT_FORMAT,
 } from '../base/names/token-form.ts'
-import { hasValidChecksum } from '../stored/tokens/letters.ts'
+import { decodeNumber, hasValidChecksum } from '../stored/tokens/letters.ts'
 
 /** A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`. */
 const WORD = /([rc]\d-[\w-]{16,}|\w+)([\s\\]+(?=\w))?/g
 /** A token or a portable seed may begin like this. */
-const BEGINNING = /^(?:t[56][\da-zA-Z]*|[\da-z]{1,16}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
+const BEGINNING = /^(?:t[56][\da-zA-Z]*|[\da-z]{1,40}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
 
 /** Does not decode the seed, because every command loads this module, and the decoder needs the generator. */
 function isIntactSeed(word: string): boolean {
   const [seed = '', format, letters = ''] = word.split(/_s(\d)/)
-  return hasValidChecksum(letters, checkedPrefixOf(seed, Number(format)))
+  const prefix = checkedPrefixOf(seed, Number(format))
+  return Number(format) === SHORT_FORMAT
+    ? decodeNumber(letters, prefix) !== undefined
+    : hasValidChecksum(letters, prefix)
 }
 
 /** Tokens of real processes have no checksum. */

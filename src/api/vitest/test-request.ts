@@ -38,7 +38,7 @@ export async function testRequestOf(
   try {
     const request = await requestOf(options, given)
     for (const warning of unusedOptions(request, options, given)) output.warn(inOptionNames(warning))
-    return { ...request, announcesSeeds: true, ...(typeof options.workload !== 'string' && { test }) }
+    return { ...request, ...(typeof options.workload !== 'string' && { test }) }
   } catch (error) {
     throw error instanceof TrialError ? withOptionNames(error) : error
   }

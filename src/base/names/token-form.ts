@@ -17,8 +17,11 @@ export const isExperimentToken = (name: string): boolean => /^r[1-6]-[\w-]+$/.te
 /** It holds the experiments that `trial client` is to run again. */
 export const isLibraryToken = (name: string): boolean => /^c[12]-[\w-]+$/.test(name)
 
-/** The seed of a trial, followed by its workload and options. */
-export const isPortableSeed = (name: string): boolean => /^[\da-z]{1,16}_s\d[\da-zA-Z]*$/.test(name)
+/** The format of a portable seed that names a run by its place in a campaign. */
+export const SHORT_FORMAT = 3
+
+/** A seed, followed by letters that say which trial it stands for. */
+export const isPortableSeed = (name: string): boolean => /^[\da-z]{1,40}_s\d[\da-zA-Z]*$/.test(name)
 
 /** The text that the checksum of a portable seed covers beside its letters. Format 1 left out its own number. */
 export const checkedPrefixOf = (seed: string, format: number): string => (format === 1 ? seed : `${seed}_s${format}`)

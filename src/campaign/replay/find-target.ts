@@ -2,7 +2,14 @@
 import { existsSync } from 'node:fs'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../../base/names/token-form.ts'
-import { findPortableSeed, findSeed, type FoundSeed, reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
+import {
+  findPortableSeed,
+  findSeed,
+  type FoundSeed,
+  reproductionOfSeed,
+  seedOfOrigin,
+  type UnloggedSeed,
+} from '../../replay/run-store/find-seed.ts'
 import { findShortId } from '../../stored/run-folders/short-ids.ts'
 import { storedRun, tokenIn } from '../../stored/run-folders/stored-runs.ts'
 import { findReproduction, type Reproduction, UnknownWorkload } from '../../replay/reproduction.ts'
@@ -10,7 +17,7 @@ import { supports } from '../../config/service-runtimes.ts'
 
 export interface RunSource {
   /** A token or a path, or the trial of a seed. */
-  readonly source: string | FoundSeed
+  readonly source: string | FoundSeed | UnloggedSeed
   readonly workloads: readonly Workload[]
 }
 
@@ -36,7 +43,8 @@ export function findSource(name: string, outs: readonly string[], warn: Warn): R
 }
 
 /** @throws TrialError if the source has no plan that can be read */
-export async function reproductionOf({ source, workloads }: RunSource, warn: Warn): Promise<Reproduction> {
+export async function reproductionOf(run: RunSource, warn: Warn): Promise<Reproduction> {
+  const { source, workloads } = await withOrigin(run)
   // Only a recording can come from `trial client`, and its workload takes a while to load.
   const all = existsSync(typeof source === 'string' ? source : (source.run ?? ''))
     ? [...workloads, (await import('../subjects/client/library-workload.ts')).libraryWorkload]
@@ -48,7 +56,8 @@ export async function reproductionOf({ source, workloads }: RunSource, warn: War
  * A stored failure of real processes has both a recording and a token that starts the current code.
  * @param prefers absent: a path stands for the recording, and a seed for the token
  */
-export async function findTarget(run: RunSource, warn: Warn, prefers?: 'code' | 'recording'): Promise<ReplayTarget> {
+export async function findTarget(given: RunSource, warn: Warn, prefers?: 'code' | 'recording'): Promise<ReplayTarget> {
+  const run = await withOrigin(given)
   const { source, workloads } = run
   const processes = typeof source === 'string' ? processesOf(source) : processesOf(source.token, source.isolate)
   if (processes !== undefined) {
@@ -69,6 +78,13 @@ export async function findTarget(run: RunSource, warn: Warn, prefers?: 'code' | 
     warn(`'${name}' is only a recording, and does not run your code: keep the token of the failure`)
   }
   return { kind: 'plan', reproduction }
+}
+
+async function withOrigin({ source, workloads }: RunSource) {
+  if (typeof source === 'string' || !('short' in source)) return { source, workloads }
+  // It loads all that a campaign needs, which no other replay has to wait for.
+  const { originOfShortSeed } = await import('./find-origin.ts')
+  return { source: seedOfOrigin(await originOfShortSeed(source.word, source.short, workloads)), workloads }
 }
 
 function processesOf(token = '', isolate?: boolean): ReplayTarget | undefined {

@@ -5,7 +5,7 @@ import { isInspected } from '../../base/runtime/debugging.ts'
 import { timeSpan } from '../../base/text/words.ts'
 import { usToMs } from '../../base/time.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { shortTitle } from '../../replay/early-lines.ts'
+import { shortTitle } from '../../replay/early-line.ts'
 import { startHeartbeat } from '../subjects/core/heartbeat.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
 

@@ -1,6 +1,6 @@
 /** Checks the settings that `trial run` and `runTrials` share, and turns them into the request of a campaign. */
 import { execFileSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 import { LimitError, withinDepth } from '../../base/files/input-limits.ts'
 import { readWithin } from '../../base/files/read-file.ts'
 import { selectCheckers } from '../../../checkers/index.ts'
@@ -143,11 +143,12 @@ function maxFailuresOf({ untilFailure, maxFailures }: CampaignSettings): number 
 }
 
 export function baseSeedOf(seed: string | undefined): string {
-  if (seed === undefined) return randomBytes(6).toString('hex')
+  // The seed of each trial begins with it, so it has at most six characters.
+  if (seed === undefined) return randomInt(36 ** 6).toString(36)
   if (seed === '@git') return currentCommit()
   if (seed === '') throw new TrialError('usage', '--seed takes a text', 'for example --seed 42')
   // A user's own seed, such as `nightly_s1`, may have the same form, but lacks the long code.
-  if (isPortableSeed(seed) && seed.split('_')[1]!.length > 16)
+  if (isPortableSeed(seed) && seed.split('_')[1]!.length > 12)
     throw new TrialError(
       'usage',
       `${seed} is the seed of one trial, and as a base seed it would give other trials`,

@@ -239,8 +239,8 @@ function campaignFacts(outcome: CampaignOutcome): Fact[] {
     ...defectLines(outcome).map(full => ({ full, brief: full.split(';')[0]! })),
     ...[...groupBy(known, ({ source }) => sourceText(source))].map(([source, findings]) => {
       const [heading, ...issues] = knownLines({ known: findings, unlistedKnown }, false).map(line => line.trim())
-      const ids = findings.map(({ fix }) => fix)
-      return { full: `${heading} ${issues.join('; ')}`, brief: `${source}: ${shortList(ids, MAX_NAMED)}` }
+      const { size } = new Set(findings.map(({ seed }) => seed))
+      return { full: `${heading} ${issues.join('; ')}`, brief: `a ${source} in ${count(size, 'trial')}` }
     }),
   ]
 }

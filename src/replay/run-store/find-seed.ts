@@ -12,13 +12,22 @@ import { seedArguments } from '../seed-arguments.ts'
 import { type LoggedSeed, loggedSeeds } from './seed-log.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import { planOfOrigin } from '../plan-of-origin.ts'
-import { readPortableSeed } from '../../stored/seeds/portable-seed.ts'
+import { trialSeed } from '../../plan/seed-random.ts'
+import { type ShortSeed, shortSeedIn, workloadBitsOf } from '../../stored/seeds/short-seed.ts'
+import { portableSeedOf, readPortableSeed } from '../../stored/seeds/portable-seed.ts'
 import { buildBitsOf, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
 import { readReportFile } from '../../stored/read-report.ts'
 import { MODEL_FILE } from './write-artifacts.ts'
 
 /** Its `run` and `config` are paths from the current folder, and they exist. */
 export type FoundSeed = LoggedSeed
+
+/** A short seed that no log here has, so that its origin has yet to be derived. */
+export interface UnloggedSeed {
+  readonly word: string
+  readonly short: ShortSeed
+  readonly config: string | undefined
+}
 
 type Warn = (sentence: string) => void
 
@@ -57,10 +66,23 @@ export function findOrigin(origin: SeedOrigin, outs: readonly string[], warn: Wa
  * A portable seed gives the same plan in every folder, so a shrunk plan that is kept here does not replace it.
  * @throws TrialError('token')
  */
-export function findPortableSeed(text: string, outs: readonly string[]): FoundSeed {
-  const origin = readPortableSeed(text)
+export function findPortableSeed(word: string, outs: readonly string[]): FoundSeed | UnloggedSeed {
+  const short = shortSeedIn(word)
+  if (short === undefined) {
+    const origin = readPortableSeed(word)
+    return seedOfOrigin(
+      origin,
+      loggedIn(word.split('_')[0]!, outs).find(one => one.workload === origin.workload)?.config,
+    )
+  }
+  const logged = loggedIn(trialSeed(short.place.baseSeed, short.place.index), outs)
+  const same = logged.find(({ origin }) => origin !== undefined && portableSeedOf(origin) === word)
+  if (same !== undefined) return seedOfOrigin(same.origin!, same.config)
+  return { word, short, config: logged.find(({ workload }) => workloadBitsOf(workload) === short.workloadBits)?.config }
+}
+
+export function seedOfOrigin(origin: SeedOrigin, config?: string): FoundSeed {
   const { seed, workload, buildBits } = origin
-  const config = loggedIn(text.split('_')[0]!, outs).find(one => one.workload === workload)?.config
   const build = buildBits === buildBitsOf(buildId()) ? buildId() : 'another'
   return { seed, workload, origin, build, config, hasPassed: false }
 }
@@ -92,12 +114,13 @@ export async function reproductionOfSeed(
   // The hash of the plan tells for certain. The faults of a release may act differently all the same.
   const mayDiffer =
     build !== buildId() && (!origin.planBits || releaseOfBuildBits(origin.buildBits ?? -1) !== undefined)
-  if (mayDiffer) warn(`another version printed seed ${seed}, which may generate another trial now`)
+  const shown = origin.place === undefined ? seed : portableSeedOf(origin)
+  if (mayDiffer) warn(`another version printed seed ${shown}, which may generate another trial now`)
   const workload = workloadNamed(name, workloads)
   let isOtherPlan = false
   const plan = await planOfOrigin(origin, workload, () => (isOtherPlan = true))
   if (isOtherPlan)
-    warn(`warning: seed ${seed} now generates another trial than when it was printed; its token keeps the old plan`)
+    warn(`warning: seed ${shown} now generates another trial than when it was printed; its token keeps the old plan`)
   return {
     ...known,
     name: seed,

@@ -180,7 +180,7 @@ export const causesOf = async (...[failure, ...rest]: Parameters<typeof explainF
   (await explainFailure({ ...failure, references: [] }, ...rest)).causes ?? []
 
 /** A campaign may store thousands of unshrunk repeats of a failure, and their seeds replay the same plans. */
-export const LONGEST_UNSHRUNK_TOKEN = 800
+const LONGEST_UNSHRUNK_TOKEN = 800
 
 /** The output for a failure without a report. */
 export function withoutReport(

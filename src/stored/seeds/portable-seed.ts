@@ -1,6 +1,7 @@
 /**
- * Writes the origin of a trial as one word, the portable seed, from which any machine can generate that trial. The word
- * has the trial's seed, then `_s` and its format, and then the workload and its options in the letters of a token.
+ * Writes the origin of a trial as one word, the portable seed, from which any machine can generate that trial. A run
+ * that has a place in a campaign gets a short seed. Any other word has the trial's seed, then `_s` and its format, and
+ * then the workload and its options in the letters of a token.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { fits } from '../../base/schema.ts'
@@ -9,6 +10,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { decodeLetters, encodeLetters, hasValidChecksum } from '../tokens/letters.ts'
 import { shortened } from '../tokens/token.ts'
 import { seedOriginSchema, ORIGIN_FORMAT, type SeedOrigin } from './seed-origin.ts'
+import { runBitsOf, shortSeedOf } from './short-seed.ts'
 import { migratedOrigin } from '../migrations/seed-origin.ts'
 
 /** Both formats are encoded alike. */
@@ -25,15 +27,12 @@ const DICTIONARY = Buffer.from(
     '",{"scenario":[{"fault":"kill","point":"before OffsetCommit"}]},{"isService":true}]",{},{}]',
 )
 
-export function portableSeedOf({
-  seed,
-  workload,
-  options,
-  buildBits = 0,
-  planBits = 0,
-  format,
-  ...others
-}: SeedOrigin): string {
+export function portableSeedOf({ place, ...origin }: SeedOrigin): string {
+  // An origin that was changed after its run, as by `--fix`, is no longer the one at that place.
+  return place?.runBits === runBitsOf(origin) ? shortSeedOf(origin, place) : longSeedOf(origin)
+}
+
+function longSeedOf({ seed, workload, options, buildBits = 0, planBits = 0, format, ...others }: SeedOrigin): string {
   // The seed of a plan in a corpus may be any text.
   const prefix = /^[\da-z]{1,16}/.exec(seed)?.[0] ?? 'seed'
   const fields = [workload, options, { ...others, ...(seed !== prefix && { seed }) }]

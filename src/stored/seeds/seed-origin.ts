@@ -8,6 +8,20 @@ import { type Descent, variationSchema } from '../../plan/vary-plan.ts'
 
 export const ORIGIN_FORMAT = 2
 
+/** All that a campaign needs to come to one of its runs again. */
+export interface CampaignPlace {
+  readonly baseSeed: string
+  readonly index: number
+  /** The number of workloads that took turns. */
+  readonly workloads: number
+  /** Tells which run of the trial it is (`runBitsOf`). */
+  readonly runBits: number
+  /** The options that the user has given, without those that the campaign has chosen for the run. */
+  readonly options?: Partial<GenerateOptions>
+  readonly checkers?: readonly string[]
+  readonly skipsRisks?: true
+}
+
 export interface SeedOrigin {
   readonly seed: string
   readonly workload: string
@@ -29,28 +43,42 @@ export interface SeedOrigin {
   readonly planBits?: number
   /** The faults that the user had chosen fitted no injection point, so the plan has none of them. */
   readonly lacksFaults?: true
+  /** Set if the base seed and the index of a campaign decide the run, which then has a short seed. */
+  readonly place?: CampaignPlace
   /** Absent in a seed of format 1, which is printed again as it was. */
   readonly format?: typeof ORIGIN_FORMAT
 }
 
+const optionsSchema = z.object({
+  profile: z.optional(z.literal(PROFILE_NAMES)),
+  families: z.optional(z.array(z.literal(ALL_FAMILIES))),
+  faultRate: z.optional(z.literal(FAULT_RATES)),
+  operations: z.optional(count),
+  brokers: z.optional(count),
+  defects: z.optional(z.array(text)),
+  fixes: z.optional(z.array(text)),
+  scenario: z.optional(scenarioSchema),
+  conditions: z.optional(conditionsSchema),
+  inputSeed: z.optional(text),
+  variant: z.optional(text),
+})
+
+export const placeSchema = z.object({
+  baseSeed: text,
+  index: count,
+  workloads: count.check(z.minimum(1)),
+  runBits: count,
+  options: z.optional(optionsSchema),
+  checkers: z.optional(z.array(text)),
+}) as Schema as Schema<CampaignPlace>
+
 export const seedOriginSchema = z.object({
   seed: text,
   workload: text,
-  options: z.object({
-    profile: z.optional(z.literal(PROFILE_NAMES)),
-    families: z.optional(z.array(z.literal(ALL_FAMILIES))),
-    faultRate: z.optional(z.literal(FAULT_RATES)),
-    operations: z.optional(count),
-    brokers: z.optional(count),
-    defects: z.optional(z.array(text)),
-    fixes: z.optional(z.array(text)),
-    scenario: z.optional(scenarioSchema),
-    conditions: z.optional(conditionsSchema),
-    inputSeed: z.optional(text),
-    variant: z.optional(text),
-  }),
+  options: optionsSchema,
   checkers: z.optional(z.array(text)),
   descent: z.optional(z.object({ seed: text, variations: z.array(variationSchema) })),
   isFollowed: z.optional(z.boolean()),
   anomaly: z.optional(text),
+  place: z.optional(placeSchema),
 }) as Schema as Schema<SeedOrigin>

@@ -4,6 +4,7 @@ import { mixString } from '../../base/random.ts'
 const LETTERS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const BASE = BigInt(LETTERS.length)
 export const CHECK_LETTERS = 4
+const SHORT_CHECK_LETTERS = 2
 /** Longer numbers are converted in halves, because converting letter by letter takes quadratic time. */
 const LETTERS_AT_ONCE = 64
 
@@ -25,6 +26,19 @@ export function hasValidChecksum(letters: string, prefix = ''): boolean {
 /** Drops the checksum and the leading 1 that `encodeLetters` adds. */
 export const decodeLetters = (letters: string): Uint8Array =>
   Uint8Array.from(Buffer.from(numberOf(letters.slice(0, -CHECK_LETTERS)).toString(16).slice(1), 'hex'))
+
+/** For a word that has to be short. Its checksum has fewer letters. @param prefix as for `encodeLetters` */
+export function encodeNumber(number: bigint, prefix: string): string {
+  const payload = lettersOf(number, number.toString(2).length).replace(/^0+(?=.)/, '')
+  return payload + checkOf(prefix + payload).slice(0, SHORT_CHECK_LETTERS)
+}
+
+/** @returns undefined if the checksum is wrong */
+export function decodeNumber(letters: string, prefix: string): bigint | undefined {
+  const payload = letters.slice(0, -SHORT_CHECK_LETTERS)
+  const isIntact = /^[\da-zA-Z]+$/.test(payload) && checkOf(prefix + payload).startsWith(letters.slice(payload.length))
+  return isIntact ? numberOf(payload) : undefined
+}
 
 function checkOf(payload: string): string {
   let rest = BigInt(mixString(5, payload) >>> 0)

@@ -198,7 +198,11 @@ export function checkedParts(counts: SinkCounts): { checked: string[]; notChecke
       ...part('', counts.unreadFiles ?? []),
       ...part('ignored input of ', Object.keys(counts.filtered ?? {}), ' (it changes no compared value)'),
       ...uncomparedParts(state),
-      ...part('a loss that a repeat hides in ', sinksWithoutIds(counts), ' (write the id of the input there)'),
+      ...part(
+        'whether a duplicate makes up for a lost result in ',
+        sinksWithoutIds(counts),
+        ' (write the id of the input there)',
+      ),
       ...(uncomparedRecords === undefined
         ? []
         : [`values for ${uncomparedRecords} of ${inputsOf(counts)} (${UNCOMPARED_TRIALS})`]),

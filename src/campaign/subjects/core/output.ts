@@ -16,6 +16,6 @@ export interface CampaignOutput {
 /** Shows a step of the work on the progress line. Only `--verbose` keeps it on the screen. */
 export function printStep(text: string, output: CampaignOutput): void {
   if (output.verbose === true) output.note(text)
-  // Of a process's output below the sentence, only the last line fits.
-  else output.progress(plainText(text.replace(/\n[^]*\n|\n/, '')))
+  // A process's output may follow the sentence, and one line of it would say nothing.
+  else output.progress(plainText(text.split('\n')[0]!))
 }

@@ -29,6 +29,8 @@ export interface TrialHost {
   readonly onProbe?: (summary: TrialSummary) => void
   /** Called before a plan is generated, so that a trial that throws or hangs still has its seed. */
   readonly onOrigin?: (origin: SeedOrigin) => void
+  /** Called before each run of the trial that a seed can name, also before a probe. What it throws ends the trial. */
+  readonly onRun?: (origin: SeedOrigin) => void
   /** True stops shrinking. */
   readonly isInterrupted?: () => boolean
 }

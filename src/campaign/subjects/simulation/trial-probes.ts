@@ -3,15 +3,17 @@ import type { ReasonCode } from '../../../../checkers/catalogue/reason-codes.ts'
 import { coded } from '../../../../checkers/verdict.ts'
 import { maskedSentences } from '../../../base/secrets/secrets.ts'
 import { byBrokenKinds, type FoundRisk } from '../../../plan/conditions/broken-kinds.ts'
-import { type Execute, RiskSearch } from '../../../plan/conditions/risk-search.ts'
+import { type Execute, type ProbeRun, RiskSearch } from '../../../plan/conditions/risk-search.ts'
 import { countsAs, type ListedRun, type RunEntry } from '../../../plan/conditions/run-list.ts'
 import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
-import { originOf } from '../../../replay/plan-of-origin.ts'
+import { planBitsOf } from '../../../replay/plan-of-origin.ts'
+import type { SeedOrigin } from '../../../stored/seeds/seed-origin.ts'
 import { hasConditionSchedule } from './condition-schedule.ts'
 import { ErrorPaths } from './error-paths.ts'
 import { sweptPoints } from './experiment-inputs.ts'
 import { ProbeRuns, reasonOfError } from './probe-runs.ts'
 import { ProbeSchedule } from './probe-schedule.ts'
+import { originOfRun } from './run-origin.ts'
 import type { ProbeShare } from './schedule.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import { runUntilInjected } from './second-try.ts'
@@ -82,6 +84,7 @@ export class TrialProbes {
     const { list } = context
     const { facts } = workload
     const execute: Execute = run => {
+      context.host.onRun?.(this.originOf(run))
       this.prepareForHang(own, { ...run, result: 'unknown' })
       return this.runs.run(run)
     }
@@ -103,15 +106,20 @@ export class TrialProbes {
     await this.paths.test({ points, faults: sweptFaults(options.generate), facts, list, execute, onRisk })
   }
 
+  private originOf(probe: Pick<ProbeRun, 'choice'> & Partial<ProbeRun>): SeedOrigin {
+    return originOfRun({ seed: this.runs.seedOf(probe), choice: this.runs.choiceOf(probe) }, this.context)
+  }
+
   private recordFailure(own: CheckedRun): void {
-    const { list, host, options, workload } = this.context
+    const { list, host } = this.context
     const entry = (this.failing ?? own.failed) === undefined ? list.first('failure') : undefined
     const failed = entry && this.runs.failureOf(entry)
     if (entry === undefined || failed === undefined) return
     const run = { seed: this.runs.seedOf(entry), choice: this.runs.choiceOf(entry) }
     const summary = { ...own.summary, verdict: 'invalid' } as const
     const { plan, result } = failed
-    this.failing = { ...run, plan, result, failed, summary, origin: originOf(run, options, workload) }
+    const origin = { ...this.originOf(entry), planBits: planBitsOf(plan) }
+    this.failing = { ...run, plan, result, failed, summary, origin }
     host.onVerdict?.(summaryOfOutcome(outcomeOf(this.failing), this.context))
   }
 
@@ -126,11 +134,10 @@ export class TrialProbes {
 
   /** A trial is only valid if each of its required runs is. */
   private withVerdict(run: CheckedRun, entries: readonly ListedRun[]): CheckedRun {
-    const { options, workload } = this.context
     const open = entries.find(one => ['unknown', 'failure'].includes(countsAs(one)))
     if (open === undefined || run.summary.verdict !== 'valid' || run.failed !== undefined) return run
     const { reason = 'a run had a violation that could not be reported', reasonCode = 'trial-error' } = open
-    const origin = originOf({ seed: this.runs.seedOf(open), choice: this.runs.choiceOf(open) }, options, workload)
+    const origin = this.originOf(open)
     const why = coded(reasonCode as ReasonCode, maskedSentences(reason))
     // The token of the valid run would not repeat the probe.
     return { ...run, summary: { ...run.summary, verdict: 'unknown', ...why, origin, token: undefined } }

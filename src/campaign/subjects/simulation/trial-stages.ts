@@ -14,7 +14,7 @@ import type { Plan } from '../../../plan/plan.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../../replay/reproduce-lines.ts'
 import { type ReportedFailure, reportFailure } from '../../../replay/run-store/report-failure.ts'
 import type { SeedOrigin } from '../../../stored/seeds/seed-origin.ts'
-import { originOf, planBitsOf } from '../../../replay/plan-of-origin.ts'
+import { planBitsOf } from '../../../replay/plan-of-origin.ts'
 import { type CheckPlanOptions, executePlan, findFailure, followAndShrink } from '../../../trial/check-plan.ts'
 import type { MarkCounts } from '../../../trial/coverage/coverage.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
@@ -37,6 +37,7 @@ import { summaryOf, type TrialSummary } from '../trial-summary.ts'
 import { earlyFindings } from './early-findings.ts'
 import { planOfJob } from './jobs.ts'
 import { differenceOf, runsTwice } from './nondeterminism.ts'
+import { originOfRun } from './run-origin.ts'
 import { type Scheduled, scheduledRun } from './scheduled-run.ts'
 import { hasSweep } from './sweep-trials.ts'
 import { type CheckedRun, type InvalidOutcome, type TrialRun, type TrialContext } from './trial-context.ts'
@@ -81,7 +82,9 @@ export class TrialStages {
   async generate(run: TrialRun): Promise<Plan> {
     const { job, options, workload, host } = this.context
     this.started = performance.now()
-    host.onOrigin?.(this.originOf(run))
+    const origin = originOfRun(run, this.context)
+    host.onOrigin?.(origin)
+    host.onRun?.(origin)
     const generate = { ...options.generate, ...run.choice }
     const scenario = run.experiment?.faults ?? generate.scenario
     const ofJob = run.seed !== job.seed && { seed: job.seed }
@@ -111,7 +114,7 @@ export class TrialStages {
     const nondeterminism =
       runsTwice(this.context) &&
       differenceOf(result, await runTrial(await this.generate(run), workload, this.checkOptions))
-    const origin = { ...this.originOf(run), planBits: planBitsOf(plan) }
+    const origin = { ...originOfRun(run, this.context), planBits: planBitsOf(plan) }
     const { lacksFaults } = scheduled
     const isValid = result.verdict === 'valid'
     const why = isValid && failed === undefined ? await this.whyUntested(plan, result, lacksFaults) : undefined
@@ -196,12 +199,6 @@ export class TrialStages {
   /** A trial that has begun in time gets its verdict, but what only improves its report does not wait. */
   private readonly mustEnd = (): boolean =>
     this.context.host.isInterrupted?.() === true || Date.now() >= (this.context.options.shrinksUntil ?? Infinity)
-
-  private originOf({ seed, choice, experiment }: TrialRun): SeedOrigin {
-    const { job, options, workload } = this.context
-    const origin = originOf({ ...job, seed, choice, experiment }, options, workload)
-    return { ...origin, ...(options.generate.conditions && { requiresConditions: true }) }
-  }
 
   private listMetConditions(plan: Plan, result: TrialResult): void {
     const { workload } = this.context

@@ -4,7 +4,7 @@
  */
 import { dirname, resolve } from 'node:path'
 import type { TestCase } from '../../../../../reports/report-model.ts'
-import { earlyLines } from '../../../../replay/early-lines.ts'
+import { earlyLine } from '../../../../replay/early-line.ts'
 import { type ReportRequest, traceRun } from '../../../../replay/failure-report.ts'
 import { type ReportedFailure, reportFailure, type ReportOptions } from '../../../../replay/run-store/report-failure.ts'
 import { homeOf, reproduceLines } from '../../../../replay/reproduce-lines.ts'
@@ -74,8 +74,8 @@ export async function writeReport(
 }
 
 /**
- * Reports a failure that has just been seen, since a user or a CI job may end the campaign during its confirmation. The
- * campaign's reporters get the failure only later, so that each of them gets it once.
+ * Writes the report of a failure that has just been seen, and names it in one line, since a user or a CI job may end the
+ * campaign during its confirmation. The story is printed only later, so that the log has it once.
  * @returns the path of the report
  */
 export async function reportUnconfirmed(
@@ -84,16 +84,15 @@ export async function reportUnconfirmed(
   options: SweepReports,
   output: CampaignOutput,
 ): Promise<string | undefined> {
-  try {
-    const { reported } = await reportConfirmed(failure, workload, options, output, 'unconfirmed')
-    output.warn(reported.text.replace(/^FAIL/, 'UNCONFIRMED'))
-    return reported.report ?? undefined
-  } catch {
-    // The user still needs the replay command if the report cannot be built. The final report will show the error.
-    const { command } = reproductionOf(failure, failure.finding.anomaly, '', workload, options)
-    output.warn(earlyLines({ plan: failure.run.plan, finding: failure.finding }, workload, command))
-    return undefined
-  }
+  const { run, finding } = failure
+  // The final report will show the error, if no report can be built.
+  const report = await reportConfirmed(failure, workload, options, output, 'unconfirmed').then(
+    ({ reported }) => reported.report ?? undefined,
+    () => undefined,
+  )
+  const kept = report ?? reproductionOf(failure, finding.anomaly, '', workload, options).command
+  output.warn(`${earlyLine({ plan: run.plan, finding }, workload, 'not confirmed yet')} (${kept})`)
+  return report
 }
 
 /**

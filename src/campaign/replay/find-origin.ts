@@ -1,0 +1,62 @@
+/**
+ * Finds the run that a short seed names. A trial of a service may have several runs, of which the later ones depend on
+ * the results of the earlier ones. So the trial runs as in its campaign, until it is about to begin the named run.
+ */
+import type { Workload } from '../../../workloads/contract.ts'
+import { findWorkload } from '../../../workloads/index.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { supports } from '../../config/service-runtimes.ts'
+import { trialSeed } from '../../plan/seed-random.ts'
+import { UnknownWorkload } from '../../replay/reproduction.ts'
+import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
+import { type ShortSeed, workloadBitsOf } from '../../stored/seeds/short-seed.ts'
+import { createTrialRunner } from '../subjects/simulation/campaign-trial.ts'
+import { optionsAt } from '../subjects/simulation/run-origin.ts'
+
+/** @throws TrialError if no workload has that run, so that no other trial is ever taken for it */
+export async function originOfShortSeed(
+  word: string,
+  { workloadBits, ...recorded }: ShortSeed,
+  workloads: readonly Workload[],
+): Promise<SeedOrigin> {
+  const named = workloads.filter(one => workloadBitsOf(one.name) === workloadBits && supports(one, 'deterministic'))
+  for (const workload of named) {
+    const origin = await originAt(recorded.place, workload)
+    if (origin !== undefined) return { ...origin, ...recorded }
+  }
+  // A built-in workload may have the hash of another one's name by chance.
+  const own = named.find(one => one !== findWorkload(one.name))
+  if (own !== undefined)
+    throw new TrialError(
+      'token',
+      `seed ${word} no longer gives its trial: '${own.name}' or the version of Kafka Trial has changed`,
+      'give the token of the trial, which keeps its plan, or go back to the code that failed',
+    )
+  throw new UnknownWorkload(
+    'config',
+    `no workload here has the trial of seed ${word}`,
+    'give --config the file that defines it; if a test defines it, run that test with TRIAL_REPLAY=SEED',
+  )
+}
+
+async function originAt(place: ShortSeed['place'], workload: Workload): Promise<SeedOrigin | undefined> {
+  let found: SeedOrigin | undefined
+  const runTrial = await createTrialRunner(optionsAt(place, workload), [workload], {
+    onRun(origin) {
+      if (origin.place?.runBits === place.runBits) found ??= origin
+      if (found !== undefined) throw new Error('the run is found')
+    },
+    isInterrupted: () => found !== undefined,
+    onFailure: async () => false,
+    onExecution() {},
+  })
+  const { baseSeed, index } = place
+  const { mistake, reasonCode, reason } = await runTrial({
+    index,
+    seed: trialSeed(baseSeed, index),
+    workload: workload.name,
+  })
+  if (found === undefined && reasonCode === 'trial-error')
+    throw new TrialError(mistake ? 'config' : 'input', mistake?.message ?? reason!, mistake?.hint)
+  return found
+}

@@ -1,0 +1,117 @@
+/**
+ * Writes the place of a run in its campaign as one word: the base seed, `_s3`, and a number in letters. The number has
+ * the index of the trial, and hashes of all that the campaign has derived from that index. A replay derives it again,
+ * and the hashes show whether it has come to the same run.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import * as z from 'zod/mini'
+import { SHORT_FORMAT } from '../../base/names/token-form.ts'
+import { mixString } from '../../base/random.ts'
+import { count, fits, text } from '../../base/schema.ts'
+import { decodeNumber, encodeNumber } from '../tokens/letters.ts'
+import { type CampaignPlace, placeSchema, type SeedOrigin } from './seed-origin.ts'
+
+export interface ShortSeed extends Pick<
+  SeedOrigin,
+  'buildBits' | 'planBits' | 'anomaly' | 'isFollowed' | 'lacksFaults'
+> {
+  readonly place: CampaignPlace
+  readonly workloadBits: number
+}
+
+/** The fields of the number from its lowest bits on, with their widths. The index, or else the rest, lies above them. */
+const WIDTHS = { hasRest: 1, otherWorkloads: 3, workloadBits: 10, runBits: 20, planBits: 16, buildBits: 16 }
+type Fields = Record<keyof typeof WIDTHS, number>
+const NAMES = Object.keys(WIDTHS) as (keyof Fields)[]
+
+const MAX_BYTES = 1_000_000
+/** The compression refers to these common words. They are part of the format, so a change needs a new format. */
+const DICTIONARY = Buffer.from(
+  '"lacksFaults":true,"isFollowed":true,"baseSeed":"","workloads":"checkers":["defects":["KAFKA-"fixes":["metadata":' +
+    '"zookeeper","brokers":"operations":"chaosMs":"faultRate":"high","profile":"safe","exotic":true,"variant":"' +
+    '"conditions":{"experiments":["families":["network","crash","pause","clock","disk"],"scenario":[{"fault":"kill",' +
+    '"point":"before postgres INSERT after OffsetCommit"}]},"skipsRisks":true,"anomaly":"never-handled"{"index":' +
+    ',"options":{"',
+)
+
+const restSchema = z.object({
+  index: count,
+  anomaly: z.optional(text),
+  isFollowed: z.optional(z.literal(true)),
+  lacksFaults: z.optional(z.literal(true)),
+})
+
+const bitsOf = (value: unknown, width: number): number => mixString(3, JSON.stringify(value)) & (2 ** width - 1)
+
+export const workloadBitsOf = (name: string): number => bitsOf(name, WIDTHS.workloadBits)
+
+/** A hash of all that decides the plan. It tells the runs of one trial apart. */
+export function runBitsOf({ seed, workload, options, checkers, descent }: SeedOrigin): number {
+  const sorted = Object.entries(options).sort(([a], [b]) => (a < b ? -1 : 1))
+  return bitsOf([seed, workload, sorted, checkers, descent], WIDTHS.runBits)
+}
+
+export function shortSeedOf(origin: SeedOrigin, place: CampaignPlace): string {
+  const { anomaly, isFollowed, lacksFaults, buildBits = 0, planBits = 0 } = origin
+  const { baseSeed, index, workloads, runBits, options, checkers, skipsRisks } = place
+  // A base seed may be any text.
+  const prefix = /^[\da-z]{1,40}/.exec(baseSeed)?.[0] ?? 'seed'
+  const areFew = workloads <= 2 ** WIDTHS.otherWorkloads
+  const rest = JSON.stringify({
+    index,
+    ...{ options, checkers, skipsRisks, anomaly, isFollowed, lacksFaults },
+    ...(baseSeed !== prefix && { baseSeed }),
+    ...(!areFew && { workloads }),
+  })
+  const hasRest = rest !== JSON.stringify({ index })
+  const fields: Fields = {
+    hasRest: Number(hasRest),
+    otherWorkloads: areFew ? workloads - 1 : 0,
+    workloadBits: workloadBitsOf(origin.workload),
+    runBits,
+    planBits,
+    buildBits,
+  }
+  // A first byte 1 keeps the leading zeros of the bytes.
+  const top = hasRest ? `0x01${deflateRawSync(rest, { dictionary: DICTIONARY, level: 9 }).toString('hex')}` : index
+  const number = NAMES.reduceRight(
+    (high, name) => (high << BigInt(WIDTHS[name])) | BigInt.asUintN(WIDTHS[name], BigInt(fields[name])),
+    BigInt(top),
+  )
+  const head = `${prefix}_s${SHORT_FORMAT}`
+  return head + encodeNumber(number, head)
+}
+
+/** @returns undefined if the text is damaged, or is no seed of this format */
+export function shortSeedIn(word: string): ShortSeed | undefined {
+  const [, head, prefix, format, letters] = /^(([\da-z]+)_s(\d))(\w+)$/.exec(word) ?? []
+  let top = Number(format) === SHORT_FORMAT ? decodeNumber(letters!, head!) : undefined
+  if (top === undefined) return undefined
+  const fields = {} as Fields
+  for (const name of NAMES) {
+    fields[name] = Number(BigInt.asUintN(WIDTHS[name], top))
+    top >>= BigInt(WIDTHS[name])
+  }
+  const { hasRest, otherWorkloads, runBits, ...bits } = fields
+  const rest = hasRest ? restIn(top) : { index: Number(top) }
+  if (!fits(restSchema, rest)) return undefined
+  const { anomaly, isFollowed, lacksFaults, ...ofPlace } = rest
+  const place = { baseSeed: prefix!, workloads: otherWorkloads + 1, ...ofPlace, runBits }
+  if (!fits(placeSchema, place)) return undefined
+  return {
+    ...bits,
+    place,
+    ...(anomaly !== undefined && { anomaly }),
+    ...(isFollowed && { isFollowed }),
+    ...(lacksFaults && { lacksFaults }),
+  }
+}
+
+function restIn(number: bigint): unknown {
+  try {
+    const packed = Buffer.from(number.toString(16).slice(1), 'hex')
+    return JSON.parse(inflateRawSync(packed, { dictionary: DICTIONARY, maxOutputLength: MAX_BYTES }).toString())
+  } catch {
+    return undefined
+  }
+}
