@@ -20,7 +20,7 @@ test('a lost order is found, and its pin runs the current code', async ({ signal
   const options = { faults: ['kill'], signal } as const
   const message = await runTrials({ workload: wrong, ...options }).then(() => 'valid', String)
   expect(message).toContain('FAIL never-handled')
-  const pin = /regressions: \['(.*?)'\]/.exec(message)![1]!
+  const pin = /TRIAL_REPLAY=([\w-]+)/.exec(message)![1]!
   await expect(replayToken(pin, { expect: 'valid', workloads: [wrong] })).rejects.toThrow('FAIL never-handled')
   expect(await runTrials({ workload: fixed, regressions: [pin], ...options })).toMatchObject({ trials: 1, valid: 1 })
 })

@@ -52,7 +52,7 @@ export function suite(test: Test, equal: Equal): void {
     delete process.env['TRIAL_SEED']
     assert.match(message, /^FAIL [^]*cents[^]*TRIAL_REPLAY=\w+ .*\.test\.[jt]s/)
     assert.match(message, /TRIAL_REPLAY=.*a failed assertion is found with TRIAL_SEED/)
-    const pin = /regressions: \['(.*?)'\]/.exec(message)![1]!
+    const pin = /TRIAL_REPLAY=([\w-]+)/.exec(message)![1]!
     assert.match((await failureOf(replayToken(pin, { expect: 'valid', workloads: [workload] }))).message, /FAIL /)
     equal((await replayToken(pin, { expect: 'valid', workloads: [payouts(isPaidOnce)] })).verdict, 'valid')
   })

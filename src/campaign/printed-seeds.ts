@@ -3,6 +3,7 @@ import { basename, dirname, relative } from 'node:path'
 import { homeOf, seedCommand } from '../replay/reproduce-lines.ts'
 import { SeedLog } from '../replay/run-store/seed-log.ts'
 import { originOf } from '../replay/plan-of-origin.ts'
+import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 import type { TrialListener } from './campaign-record.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'
@@ -42,6 +43,10 @@ export function seedLogger(
       const found = trial.failure ?? trial.clusterBug
       const hasPassed = verdict === 'valid' && found === undefined && nondeterminism === undefined
       if (hasPassed && known.length === 0 && notes.length === 0 && !logsAll) return
+      const config = configFile && relative(out, configFile)
+      // With its origin, a short seed needs no search, and outlasts a change of the code that gives another sweep.
+      if (origin?.place !== undefined)
+        log.add({ seed: portableSeedOf(origin), workload, build, hasPassed, origin, config })
       // The plan of a probe has a seed of its own.
       for (const name of new Set([seed, origin?.seed ?? seed]))
         log.add({
@@ -53,7 +58,7 @@ export function seedLogger(
           isolate: switches?.isolate || undefined,
           token: found?.token ?? undefined,
           run: found?.report ? basename(dirname(found.report)) : undefined,
-          config: configFile && relative(out, configFile),
+          config,
           command: trial.command ?? found?.command,
         })
     },

@@ -19,7 +19,7 @@ export type NamedRun = LoadedConfig & RunSource
 export async function findRun(name: string, flags: Flags, output: CliOutput): Promise<NamedRun> {
   const loaded = await loadWorkloads(flags)
   const source = findSource(name, foldersOfRuns(flags.out, loaded.config), text => output.warn(text))
-  const config = flags.config ?? (typeof source === 'string' ? undefined : source.config)
+  const config = flags.config ?? (typeof source === 'string' || 'short' in source ? undefined : source.config)
   const isLoaded = config === undefined || (loaded.file !== undefined && resolve(config) === resolve(loaded.file))
   return { ...(isLoaded ? loaded : await loadWorkloads({ ...flags, config })), source }
 }

@@ -11,7 +11,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Plan } from '../plan/plan.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'
-import { hasStoredInput } from '../config/input.ts'
+import { hasStoredInput, storedInputOf } from '../config/input.ts'
 
 /** True for findings that depend on the user's code: those of the workload's own check, and errors of its clients. */
 const isOfUser = (workload: string, { checker, anomaly }: Finding): boolean =>
@@ -33,6 +33,32 @@ export function sameReason(workload: string, a: Finding, b: Finding, hasGenerate
   if (!sameAnomaly(a, b) || a.known?.fix !== b.known?.fix || a.isClusterBug !== b.isClusterBug) return false
   return !isOfUser(workload, a) || ownReason(a, hasGeneratedValues) === ownReason(b, hasGeneratedValues)
 }
+
+/**
+ * Whether a smaller plan still shows the failure that was found. One sink can be wrong in several ways, so the same
+ * column must differ in the same direction. A number may change, but a word, such as a status, says what went wrong,
+ * and stays unless the user's arbitrary has shrunk the input.
+ * @param hasGeneratedValues as for `sameReason`
+ */
+export function keepsFailure(
+  { workload, operations }: Pick<Plan, 'workload' | 'operations'>,
+  found: Finding,
+  other: Finding,
+  hasGeneratedValues = hasStoredInput(operations),
+): boolean {
+  if (!sameReason(workload, found, other, hasGeneratedValues)) return false
+  const [before, after] = [found, other].map(stateEvidenceOf)
+  if (before === undefined || after === undefined) return true
+  if (before.difference !== after.difference) return false
+  if (before.drift !== undefined && after.drift !== undefined && before.drift !== after.drift) return false
+  const [[was], [is]] = [before.values, after.values]
+  if (before.difference !== 'changed' || was === undefined) return true
+  if (was.column !== is?.column) return false
+  if (operations.some(operation => storedInputOf(operation)?.path?.length)) return true
+  return (['actual', 'expected'] as const).every(side => !WORD.test(was[side] ?? '') || was[side] === is[side])
+}
+
+const WORD = /^[\p{L}_-]+$/u
 
 /** True if `reason` is `general` itself, or the same with a cause. */
 export const includesReason = (reason: string, general: string): boolean =>
@@ -75,8 +101,8 @@ export class SameFailure {
   private readonly finding: Finding
   private readonly first: TrialResult
   private readonly run: Run
-  /** Results of `failsCalmly`, by plan. */
-  private readonly calm = new Map<string, boolean>()
+  /** The runs without faults, by plan. */
+  private readonly calm = new Map<string, TrialResult | undefined>()
   /** The original plan does not fail without faults, so smaller plans must not either. */
   needsFaults = false
 
@@ -104,6 +130,12 @@ export class SameFailure {
     return (isDeferred && hasFaults(plan)) || this.stillNeedsFaults(plan)
   }
 
+  /** Needs no further run after `begin` with this plan. */
+  async isShownWithoutFaults(plan: Plan): Promise<boolean> {
+    const result = hasFaults(plan) && !this.needsFaults ? await this.runCalmly(plan) : undefined
+    return result !== undefined && this.isShownBy(withoutFaults(plan), result)
+  }
+
   /** True if the plan need not run, because it has lost all faults of a failure that needs some. */
   lacksFaults(plan: Plan): boolean {
     return this.needsFaults && !hasFaults(plan)
@@ -113,23 +145,21 @@ export class SameFailure {
     return !this.needsFaults || (hasFaults(plan) && !(await this.failsCalmly(plan)))
   }
 
-  private findIn({ workload, operations }: Plan, result: TrialResult): Finding | undefined {
-    return result.findings.find(other => sameReason(workload, this.finding, other, hasStoredInput(operations)))
+  findIn(plan: Plan, result: TrialResult): Finding | undefined {
+    return result.findings.find(other => keepsFailure(plan, this.finding, other))
   }
 
   /** True when the plan also fails without its faults. A run that ends with an error counts as failing. */
   private async failsCalmly(plan: Plan): Promise<boolean> {
+    const result = await this.runCalmly(plan)
+    // Compare the anomaly, but not the title: if the anomaly appears without faults at all, it does not need them.
+    return result === undefined || result.findings.some(other => sameAnomaly(this.finding, other))
+  }
+
+  private async runCalmly(plan: Plan): Promise<TrialResult | undefined> {
     const calm = withoutFaults(plan)
     const key = JSON.stringify(calm)
-    let fails = this.calm.get(key)
-    if (fails === undefined) {
-      const result = await this.run(calm)
-      // Compare the anomaly, but not the title: if the anomaly appears without faults at all, it does not need them.
-      this.calm.set(
-        key,
-        (fails = result === undefined || result.findings.some(other => sameAnomaly(this.finding, other))),
-      )
-    }
-    return fails
+    if (!this.calm.has(key)) this.calm.set(key, await this.run(calm))
+    return this.calm.get(key)
   }
 }

@@ -2,7 +2,6 @@
  * Tests whether a failure needs a wrong clock, and then looks for the fewest hosts and the smallest skew. This is the
  * last step of shrinking, because a failure at its smallest skew would not survive other changes of the plan.
  */
-import { hasStoredInput } from '../config/input.ts'
 import { applyConditions } from '../plan/conditions/apply-conditions.ts'
 import { bisect, DECADES, ROUND_VALUES } from '../plan/conditions/needed-conditions.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -15,7 +14,7 @@ import {
   withSkew,
   wrongClocksOf,
 } from '../plan/wrong-clocks.ts'
-import { sameReason } from './same-failure.ts'
+import { keepsFailure } from './same-failure.ts'
 import type { FailedTrial } from './shrink-failure.ts'
 import type { TrialResult } from './trial-result.ts'
 import { asService } from '../../workloads/kinds.ts'
@@ -63,9 +62,7 @@ class ClockSearch {
     const { plan, finding } = this.smallest
     const right = withRightClocks(plan)
     const result = await this.run(right)
-    const same = result?.findings.find(other =>
-      sameReason(plan.workload, finding, other, hasStoredInput(plan.operations)),
-    )
+    const same = result?.findings.find(other => keepsFailure(plan, finding, other))
     if (same !== undefined && this.clocks.every(({ fault }) => fault === undefined))
       this.withoutSkew = { ...this.smallest, plan: right, result: result!, finding: same }
     if (result?.verdict !== 'valid' || !result.drained) return false
@@ -96,8 +93,7 @@ class ClockSearch {
   /** A plan that shows the same failure becomes the smallest. */
   private async fails(plan: Plan): Promise<boolean> {
     const result = await this.run(plan)
-    const hasValues = hasStoredInput(plan.operations)
-    const finding = result?.findings.find(other => sameReason(plan.workload, this.smallest.finding, other, hasValues))
+    const finding = result?.findings.find(other => keepsFailure(plan, this.smallest.finding, other))
     if (finding !== undefined) this.smallest = { ...this.smallest, plan, result: result!, finding }
     return finding !== undefined
   }

@@ -2,15 +2,16 @@
 import type { Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
-import { neededParts, partsOf, smallestValues } from '../plan/conditions/needed-conditions.ts'
+import { type Fails, neededParts, partsOf, smallestValues } from '../plan/conditions/needed-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../plan/conditions/with-conditions.ts'
+import { withListedFaults } from '../plan/nemesis-plan.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
 import { wrongClocksOf } from '../plan/wrong-clocks.ts'
 import { runAttributed } from './attribution/attribute-findings.ts'
 import { tokenOf } from './input/resolve-token.ts'
 import { unfiredFaults } from './pins/unfired-faults.ts'
-import { sameReason } from './same-failure.ts'
+import { keepsFailure, SameFailure, withoutFaults } from './same-failure.ts'
 import { shrinkClocks } from './shrink-clocks.ts'
 import {
   type FailedTrial,
@@ -19,9 +20,13 @@ import {
   type ShrunkFailure,
   unshrunk,
 } from './shrink-failure.ts'
+import { explicitPlanOf, omittedFaults, plansWithOwnEntity, startingPlans } from './starting-plans.ts'
+import type { TrialResult } from './trial-result.ts'
 
 /** So many executions of a budget are kept for wrong clocks, and at most a quarter of it. */
 const CLOCKS_BUDGET = 10
+/** With a smaller budget, the starting plans could leave no executions for the conditions. */
+const LEAST_TO_NARROW = 20
 
 export async function shrinkWithConditions(failed: FailedTrial, options: ShrinkFailureOptions): Promise<ShrunkFailure> {
   if (!canVaryPlans(backendOf(failed.plan, options))) return unshrunk(failed)
@@ -67,42 +72,104 @@ async function withSmallestSkew(
 
 const momentsOf = ({ faults }: Plan): number[] => faults.flatMap(({ id, isMoment }) => (isMoment === true ? id : []))
 
-/** Conditions go first, because each run is cheaper without them. */
+/**
+ * The large steps come first, because each makes all later runs cheaper: the definition's own input without conditions,
+ * or else only the input that the finding names, and then each condition and variant by itself.
+ */
 async function shrinkPlan(failed: FailedTrial, options: ShrinkFailureOptions): Promise<ShrunkFailure> {
   if (partsOf(failed.plan).length === 0) return shrinkFailure(failed, options)
-  const { shrinkBudget, onExecution, isInterrupted } = options
-  let smallest = failed
-  let executions = 0
-  /** The number of candidates that were skipped, or whose run ended with an error. */
-  let untested = 0
-  const fails = async (candidate: ConditionsAndVariant): Promise<boolean> => {
-    untested++
-    if (executions >= shrinkBudget || isInterrupted?.() === true) return false
-    executions++
-    onExecution?.(executions)
-    const plan = withConditions(smallest.plan, candidate)
-    const result = await runAttributed(plan, failed.workload, options).catch(() => undefined)
-    if (result !== undefined) untested--
-    // Titles quote the input, which conditions and variants change.
-    const finding = result?.findings.find(other => sameReason(plan.workload, failed.finding, other, true))
-    if (finding !== undefined) smallest = { ...smallest, plan, result: result!, finding }
-    return finding !== undefined
+  const { shrinkBudget, onExecution } = options
+  const search = new InputSearch(failed, options)
+  if (!(await search.failsUnder({}))) {
+    const isNarrowed = await search.narrow()
+    const fails: Fails = async parts => (isNarrowed || partsOf(parts).length > 0) && search.failsUnder(parts)
+    await smallestValues(await neededParts(search.smallest.plan, fails), fails)
+    if (isNarrowed) await search.tryOwnEntities()
   }
-  await smallestValues(await neededParts(failed.plan, fails), fails)
+  const { smallest: start, executions: spent } = search
   const shrunk = await shrinkFailure(
-    { ...smallest, workload: inVariant(failed.workload, smallest.plan.variant) },
+    { ...start, workload: inVariant(failed.workload, start.plan.variant) },
     {
       ...options,
-      shrinkBudget: Math.max(0, shrinkBudget - executions - partsOf(smallest.plan).length),
-      onExecution: count => onExecution?.(executions + count),
+      shrinkBudget: Math.max(0, shrinkBudget - spent - partsOf(start.plan).length),
+      onExecution: count => onExecution?.(spent + count),
     },
   )
-  executions += shrunk.executions
-  smallest = { ...smallest, plan: shrunk.plan, result: shrunk.result, finding: shrunk.finding }
-  untested = 0
+  search.executions += shrunk.executions
+  search.smallest = { ...start, plan: shrunk.plan, result: shrunk.result, finding: shrunk.finding }
+  search.untested = 0
   // A condition may only have shifted the timing of the larger plan.
-  await neededParts(shrunk.plan, fails)
+  await neededParts(shrunk.plan, parts => search.failsUnder(parts))
+  const { smallest, executions, untested } = search
   const { token, plan, result, finding } = smallest.plan === shrunk.plan ? shrunk : unshrunk(smallest)
-  const cutShort = shrunk.cutShort || (shrunk.executions === 0 && shrinkBudget > 0)
-  return { ...shrunk, token, plan, result, finding, executions, cutShort, needsConditions: untested === 0 }
+  return {
+    ...shrunk,
+    ...{ token, plan, result, finding, executions },
+    before: start.plan.operations === failed.plan.operations ? shrunk.before : unshrunk(failed).before,
+    removed: [...omittedFaults(failed.plan, start.plan), ...shrunk.removed],
+    cutShort: shrunk.cutShort || (shrunk.executions === 0 && shrinkBudget > 0),
+    needsConditions: untested === 0,
+  }
+}
+
+/** Looks for the simplest input and conditions with which the failure stays. */
+class InputSearch {
+  smallest: FailedTrial
+  executions = 0
+  /** The number of candidates that were skipped, or whose run ended with an error. */
+  untested = 0
+  private readonly failed: FailedTrial
+  private readonly options: ShrinkFailureOptions
+  private readonly sameFailure: SameFailure
+
+  constructor(failed: FailedTrial, options: ShrinkFailureOptions) {
+    this.smallest = this.failed = failed
+    this.options = options
+    this.sameFailure = new SameFailure(failed.finding, failed.result, plan => this.run(plan))
+  }
+
+  async failsUnder(parts: ConditionsAndVariant): Promise<boolean> {
+    const plan = withConditions(this.smallest.plan, parts)
+    const result = await this.run(plan)
+    // Titles quote the input, which conditions and variants change.
+    const finding = result?.findings.find(other => keepsFailure(plan, this.failed.finding, other, true))
+    if (finding !== undefined) this.smallest = { ...this.smallest, plan, result: result!, finding }
+    return finding !== undefined
+  }
+
+  /** @returns true if the input that the finding names is enough */
+  async narrow(): Promise<boolean> {
+    const { failed, sameFailure } = this
+    const whole = explicitPlanOf({ ...failed, plan: withListedFaults(failed.plan, failed.result.faults) })
+    const starts = startingPlans(whole, failed)
+    if (starts.length === 0 || this.options.shrinkBudget < LEAST_TO_NARROW) return false
+    await sameFailure.begin(whole)
+    return this.takeFirst(sameFailure.needsFaults ? starts : starts.map(withoutFaults))
+  }
+
+  async tryOwnEntities(): Promise<void> {
+    const { plan, workload } = this.smallest
+    if (plan.variant !== undefined) await this.takeFirst(plansWithOwnEntity(plan, workload))
+  }
+
+  private async takeFirst(plans: readonly Plan[]): Promise<boolean> {
+    for (const plan of new Map(plans.map(one => [JSON.stringify(one), one])).values()) {
+      const result = await this.run(plan)
+      if (result === undefined || !(await this.sameFailure.isShownBy(plan, result))) continue
+      this.smallest = { ...this.smallest, plan, result, finding: this.sameFailure.findIn(plan, result)! }
+      return true
+    }
+    return false
+  }
+
+  private async run(plan: Plan): Promise<TrialResult | undefined> {
+    const { options } = this
+    this.untested++
+    if (this.executions >= options.shrinkBudget || options.isInterrupted?.() === true) return undefined
+    this.executions++
+    options.onExecution?.(this.executions)
+    const result = await runAttributed(plan, this.failed.workload, options).catch(() => undefined)
+    if (result !== undefined) this.untested--
+    return result
+  }
 }

@@ -3,12 +3,18 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, callEvidenceOf, evidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { inVariant } from '../../workloads/in-variant.ts'
 import { invocationOf } from '../../workloads/user/operations/generate.ts'
+import { inputGroups, isEntityStep, isInputOperation, isSentInput } from '../config/input.ts'
+import { describeFault } from '../nemesis/describe-fault.ts'
+import { withoutHolds } from '../nemesis/holds.ts'
 import type { PlanOperation } from '../config/workload.ts'
+import { withExplicitChoices } from '../plan/explicit-choices.ts'
 import type { Plan } from '../plan/plan.ts'
 import { focusedPlans } from '../plan/shrink/focused-plans.ts'
 import { laggingPlans } from '../plan/shrink/lagging-plans.ts'
 import type { TrialResult } from './trial-result.ts'
+import { baselinePlan } from './users/control-runs.ts'
 import { isService } from '../config/workload-kind.ts'
 
 interface Failure {
@@ -16,6 +22,10 @@ interface Failure {
   readonly result: TrialResult
   readonly finding: Finding
 }
+
+/** The plan with a list of the random choices that fired, from which starting plans are made. */
+export const explicitPlanOf = ({ plan, result }: { readonly plan: Plan; readonly result: TrialResult }): Plan =>
+  plan.choices.mode === 'explicit' ? plan : withExplicitChoices(plan, result.choicesFired, 'constant')
 
 /** Plans with the record of the finding, and then with all records that have written its row. */
 export function startingPlans(plan: Plan, { workload, result, finding }: Failure): Plan[] {
@@ -33,6 +43,34 @@ export function startingPlans(plan: Plan, { workload, result, finding }: Failure
     }),
   )
 }
+
+/** So many operations are generated to find the entities of a definition, and so many kinds of entity are tried. */
+const OWN_INPUT = { operations: 40, entities: 3 }
+
+/**
+ * Plans in which one entity of the definition takes the place of the input that a variant has made up. Its steps are
+ * sent together, when the first input of the plan was.
+ */
+export function plansWithOwnEntity({ variant: _, ...plan }: Plan, workload: Workload): Plan[] {
+  const first = plan.operations.find(isSentInput)
+  const others = plan.operations.filter(operation => !isSentInput(operation))
+  if (first === undefined || others.some(isInputOperation)) return []
+  const own = baselinePlan(inVariant(workload, undefined), OWN_INPUT.operations).operations.filter(isEntityStep)
+  const fitting = inputGroups(own).filter(steps =>
+    steps.every(step => step.f === first.f && others.every(({ id }) => id !== step.id)),
+  )
+  const kinds = new Map(fitting.map(steps => [steps[0]!.input!.entity!.name, steps]))
+  return [...kinds.values()].slice(0, OWN_INPUT.entities).map(steps => {
+    const sent = steps.map(step => ({ ...step, at: first.at, client: first.client }))
+    return { ...plan, operations: [...others, ...sent].sort((a, b) => a.at - b.at) }
+  })
+}
+
+/** The faults that a starting plan has left out, in words. */
+export const omittedFaults = ({ faults }: Plan, start: Plan): string[] =>
+  withoutHolds(faults)
+    .filter(one => !one.isMoment && !start.faults.some(({ id, isMoment }) => id === one.id && !isMoment))
+    .map(fault => describeFault(fault, faults))
 
 /** The keys of a history are checked independently, so a violation on one key seldom needs the operations on others. */
 export function isOfOtherKey(finding: Finding): (operation: PlanOperation) => boolean {

@@ -45,7 +45,7 @@ it.each([
   },
 )
 
-it('gives the seed in the place of a long token, also for a workload that only a test defines', () => {
+it('announces a failure in one line, with its seed and without its token', () => {
   const lines: string[] = []
   const request = { workloads: [{ ...workload, name: 'own' }] }
   const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
@@ -54,5 +54,5 @@ it('gives the seed in the place of a long token, also for a workload that only a
   const result = { findings: [{ ...finding, status: 'bad' }] }
   const failure = { finding, origin, result, plan: { ...plan, workload: 'own' }, token: `t5${'x'.repeat(2000)}` }
   announcer.found({ index: 0, failure } as never)
-  expect(/regressions: \['(\w+)'\]/.exec(lines[0]!)?.[1]).toBe(portableSeedOf(origin as never))
+  expect(lines).toEqual([`found lost in own, seed ${portableSeedOf(origin as never)}: It is lost.`])
 })

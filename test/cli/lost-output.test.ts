@@ -101,7 +101,7 @@ describe('a reader that goes away', () => {
     const cwd = folder()
     const campaign = await inShell(cwd, CUT(`trial run doomed ${QUICK} --out out --reporter pretty json=results.json`))
     expect(campaign).toMatchObject({ code: 0, stdout: expect.stringMatching(/^kafka-trial .*\n$/) })
-    expect(campaign.stderr).toMatch(/^found doom .*\n +replay .*\n$/)
+    expect(campaign.stderr).toMatch(/^found doom .*\n$/)
     expect(readFileSync(join(cwd, 'code'), 'utf8')).toBe('1\n')
     const { failures } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8')) as {
       failures: { report: string }[]

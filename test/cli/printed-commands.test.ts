@@ -152,7 +152,11 @@ describe.each([
     // With other trials, only the variable or the option can bring the failure back.
     write(clone, "'wrong'", 'seeds: 0')
     expect(await run(clone, lineOf('replay')), log).toMatchObject(FAILED)
-    write(clone, "'wrong'", `seeds: 0, ${lineOf('keep')}`)
+    write(
+      clone,
+      "'wrong'",
+      `seeds: 0, ${/regressions: .*/.exec(lineOf('keep'))![0].replace('TOKEN', /=(\w+)/.exec(lineOf('replay'))![1]!)}`,
+    )
     expect(await run(clone, lineOf('replay').replace(/^\S+ /, ''))).toMatchObject(FAILED)
     write(clone, "'right'")
     expect(await run(clone, lineOf('replay'))).toMatchObject({ code: 0, text: expect.stringContaining('PASS speaker') })

@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect, it } from 'vitest'
 import type { Plan } from '../../src/plan/plan.ts'
-import { findPortableSeed, reproductionOfSeed } from '../../src/replay/run-store/find-seed.ts'
+import { reproductionOf } from '../../src/campaign/replay/find-target.ts'
+import { findPortableSeed } from '../../src/replay/run-store/find-seed.ts'
 import { loadConfiguredWorkloads } from '../../src/trial/input/load-config.ts'
 import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
@@ -50,7 +51,7 @@ export function itReadsSeeds(cwd: string, seeds: readonly ReleasedSeed[]): void 
       configured ??= loadConfiguredWorkloads(join(cwd, 'trial.config.ts'))
       const workloads = [...(await configured), ...BUILT_IN_WORKLOADS]
       const warnings: string[] = []
-      const found = await reproductionOfSeed(findPortableSeed(seed, []), workloads, text => warnings.push(text))
+      const found = await reproductionOf({ source: findPortableSeed(seed, []), workloads }, text => warnings.push(text))
       expect(warnings[0]).toContain('may generate another trial')
       // Only a seed that holds a hash of its plan can tell for certain.
       const isKnownToDiffer = found.origin!.planBits !== 0 && !isDeepStrictEqual(digestsOf(found.plan), plan)

@@ -13,6 +13,7 @@ import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
 import { emptyFolder, filesIn, removeFolders } from '../cli/run-cli.ts'
 import { LONG, variants } from '../long.ts'
 import { releasedProject, runAll } from '../released/project.ts'
+import { originOfSeed } from './origin-of-seed.ts'
 import type { TrialRecord } from '../../src/campaign/trial-record.ts'
 
 afterAll(removeFolders)
@@ -125,7 +126,7 @@ it('the seed of an experiment that ends with an error has its fault', LONG, asyn
     for (let count = 0; count < 10; count++) await writer(context)
   })
   const [seed] = seedsIn(await messageOf(runTrials({ workload, faults: ['kill'], seeds: 1, out: emptyFolder() })))
-  expect(readPortableSeed(seed!).options.scenario).toMatchObject([{ fault: 'kill' }])
+  expect((await originOfSeed(seed!, [workload])).options.scenario).toMatchObject([{ fault: 'kill' }])
 })
 
 it('a warning about a valid trial has a portable seed', LONG, async () => {
@@ -133,7 +134,8 @@ it('a warning about a valid trial has a portable seed', LONG, async () => {
   const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => log.mockRestore())
   await runTrials({ workload, ...SMALL, faults: [], seeds: 1, verbose: true, out: emptyFolder() })
-  expect(seedsIn(log.mock.calls.join()).map(originIn)).toMatchObject([{ workload: 'writing' }])
+  const origins = await Promise.all(seedsIn(log.mock.calls.join()).map(seed => originOfSeed(seed, [workload])))
+  expect(origins).toMatchObject([{ workload: 'writing' }])
 })
 
 it('a seed warns if a changed definition gives it another plan', LONG, async () => {
@@ -161,8 +163,8 @@ variants.each([
     .map(line => JSON.parse(line) as TrialRecord)
   const { digest, failure } = trials.find(one => one.failure?.isRepeated === false)!
   const [seed] = seedsIn(failure!.text)
-  expect('scenario' in readPortableSeed(seed!).options).toBe(kind === 'an experiment')
+  expect('scenario' in failure!.origin!.options).toBe(kind === 'an experiment')
   const [replay] = await runAll(copy, `replay ${seed} --no-report --verbose`)
   expect(replay).toMatchObject({ code: 1, stdout: expect.stringContaining(digest) })
-  expect(replay!.stderr).not.toContain(seed!.split('_')[0])
+  expect(replay!.stderr).not.toContain(seed)
 })

@@ -16,12 +16,12 @@ import { optionsAt } from '../subjects/simulation/run-origin.ts'
 /** @throws TrialError if no workload has that run, so that no other trial is ever taken for it */
 export async function originOfShortSeed(
   word: string,
-  { workloadBits, ...recorded }: ShortSeed,
+  { workloadBits, isSeededByName, place, ...recorded }: ShortSeed,
   workloads: readonly Workload[],
 ): Promise<SeedOrigin> {
   const named = workloads.filter(one => workloadBitsOf(one.name) === workloadBits && supports(one, 'deterministic'))
   for (const workload of named) {
-    const origin = await originAt(recorded.place, workload)
+    const origin = await originAt(isSeededByName ? { ...place, baseSeed: workload.name } : place, workload)
     if (origin !== undefined) return { ...origin, ...recorded }
   }
   // A built-in workload may have the hash of another one's name by chance.

@@ -10,6 +10,7 @@ import {
   seedOfOrigin,
   type UnloggedSeed,
 } from '../../replay/run-store/find-seed.ts'
+import { shortSeedIn } from '../../stored/seeds/short-seed.ts'
 import { findShortId } from '../../stored/run-folders/short-ids.ts'
 import { storedRun, tokenIn } from '../../stored/run-folders/stored-runs.ts'
 import { findReproduction, type Reproduction, UnknownWorkload } from '../../replay/reproduction.ts'
@@ -38,6 +39,7 @@ export function findSource(name: string, outs: readonly string[], warn: Warn): R
   const folder = storedRun(name, outs)
   if (folder !== undefined) return tokenIn(folder) ?? folder
   if (existsSync(name)) return name
+  if (shortSeedIn(name) !== undefined) return findPortableSeed(name, outs)
   const found = findShortId(name, outs)?.token ?? findSeed(name, outs, warn)
   return found ?? (isPortableSeed(name) ? findPortableSeed(name, outs) : name)
 }

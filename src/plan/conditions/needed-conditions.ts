@@ -5,7 +5,7 @@ import { conditionNamed } from './catalogue.ts'
 import { DAY, HOUR, MINUTE, SECOND, type Unit } from './units.ts'
 import { type ConditionsAndVariant, withConditions } from './with-conditions.ts'
 
-type Fails = (candidate: ConditionsAndVariant) => Promise<boolean>
+export type Fails = (candidate: ConditionsAndVariant) => Promise<boolean>
 
 const BISECTIONS = 3
 

@@ -12,8 +12,7 @@ import { seedArguments } from '../seed-arguments.ts'
 import { type LoggedSeed, loggedSeeds } from './seed-log.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import { planOfOrigin } from '../plan-of-origin.ts'
-import { trialSeed } from '../../plan/seed-random.ts'
-import { type ShortSeed, shortSeedIn, workloadBitsOf } from '../../stored/seeds/short-seed.ts'
+import { type ShortSeed, shortSeedIn } from '../../stored/seeds/short-seed.ts'
 import { portableSeedOf, readPortableSeed } from '../../stored/seeds/portable-seed.ts'
 import { buildBitsOf, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
 import { readReportFile } from '../../stored/read-report.ts'
@@ -26,7 +25,6 @@ export type FoundSeed = LoggedSeed
 export interface UnloggedSeed {
   readonly word: string
   readonly short: ShortSeed
-  readonly config: string | undefined
 }
 
 type Warn = (sentence: string) => void
@@ -75,10 +73,8 @@ export function findPortableSeed(word: string, outs: readonly string[]): FoundSe
       loggedIn(word.split('_')[0]!, outs).find(one => one.workload === origin.workload)?.config,
     )
   }
-  const logged = loggedIn(trialSeed(short.place.baseSeed, short.place.index), outs)
-  const same = logged.find(({ origin }) => origin !== undefined && portableSeedOf(origin) === word)
-  if (same !== undefined) return seedOfOrigin(same.origin!, same.config)
-  return { word, short, config: logged.find(({ workload }) => workloadBitsOf(workload) === short.workloadBits)?.config }
+  const [logged] = loggedIn(word, outs)
+  return logged?.origin === undefined ? { word, short } : seedOfOrigin(logged.origin, logged.config)
 }
 
 export function seedOfOrigin(origin: SeedOrigin, config?: string): FoundSeed {

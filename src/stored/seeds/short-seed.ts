@@ -17,10 +17,20 @@ export interface ShortSeed extends Pick<
 > {
   readonly place: CampaignPlace
   readonly workloadBits: number
+  /** The base seed is the name of the workload, as in a test by default, and `place` has only its beginning. */
+  readonly isSeededByName: boolean
 }
 
 /** The fields of the number from its lowest bits on, with their widths. The index, or else the rest, lies above them. */
-const WIDTHS = { hasRest: 1, otherWorkloads: 3, workloadBits: 10, runBits: 20, planBits: 16, buildBits: 16 }
+const WIDTHS = {
+  hasRest: 1,
+  isSeededByName: 1,
+  otherWorkloads: 3,
+  workloadBits: 10,
+  runBits: 20,
+  planBits: 16,
+  buildBits: 16,
+}
 type Fields = Record<keyof typeof WIDTHS, number>
 const NAMES = Object.keys(WIDTHS) as (keyof Fields)[]
 
@@ -54,18 +64,20 @@ export function runBitsOf({ seed, workload, options, checkers, descent }: SeedOr
 export function shortSeedOf(origin: SeedOrigin, place: CampaignPlace): string {
   const { anomaly, isFollowed, lacksFaults, buildBits = 0, planBits = 0 } = origin
   const { baseSeed, index, workloads, runBits, options, checkers, skipsRisks } = place
+  const isSeededByName = baseSeed === origin.workload
   // A base seed may be any text.
-  const prefix = /^[\da-z]{1,40}/.exec(baseSeed)?.[0] ?? 'seed'
+  const prefix = (isSeededByName ? /^[\da-z]{1,6}/ : /^[\da-z]{1,40}/).exec(baseSeed)?.[0] ?? 'seed'
   const areFew = workloads <= 2 ** WIDTHS.otherWorkloads
   const rest = JSON.stringify({
     index,
     ...{ options, checkers, skipsRisks, anomaly, isFollowed, lacksFaults },
-    ...(baseSeed !== prefix && { baseSeed }),
+    ...(baseSeed !== prefix && !isSeededByName && { baseSeed }),
     ...(!areFew && { workloads }),
   })
   const hasRest = rest !== JSON.stringify({ index })
   const fields: Fields = {
     hasRest: Number(hasRest),
+    isSeededByName: Number(isSeededByName),
     otherWorkloads: areFew ? workloads - 1 : 0,
     workloadBits: workloadBitsOf(origin.workload),
     runBits,
@@ -92,7 +104,7 @@ export function shortSeedIn(word: string): ShortSeed | undefined {
     fields[name] = Number(BigInt.asUintN(WIDTHS[name], top))
     top >>= BigInt(WIDTHS[name])
   }
-  const { hasRest, otherWorkloads, runBits, ...bits } = fields
+  const { hasRest, isSeededByName, otherWorkloads, runBits, ...bits } = fields
   const rest = hasRest ? restIn(top) : { index: Number(top) }
   if (!fits(restSchema, rest)) return undefined
   const { anomaly, isFollowed, lacksFaults, ...ofPlace } = rest
@@ -100,6 +112,7 @@ export function shortSeedIn(word: string): ShortSeed | undefined {
   if (!fits(placeSchema, place)) return undefined
   return {
     ...bits,
+    isSeededByName: isSeededByName === 1,
     place,
     ...(anomaly !== undefined && { anomaly }),
     ...(isFollowed && { isFollowed }),

@@ -5,10 +5,11 @@ import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
 import { keepLine } from '../../../src/api/vitest/keep-line.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { defineWorkload } from '../../../src/index.ts'
-import { portableSeedOf, readPortableSeed } from '../../../src/stored/seeds/portable-seed.ts'
+import { portableSeedOf } from '../../../src/stored/seeds/portable-seed.ts'
 import { isLoadingFlag, testCommand } from '../../../src/replay/test-command.ts'
 import { releaseOfBuildBits } from '../../../src/stored/migrations/releases.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { originOfSeed } from '../../stored/origin-of-seed.ts'
 import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
@@ -77,7 +78,7 @@ async function failure() {
   const message = await failing.then(String, (error: Error) => error.message)
   const line = (label: string): string => new RegExp(`^ {2}${label} +(.*)$`, 'm').exec(message)![1]!
   warn.mockClear()
-  return { message, line, warn, token: /'(\w+)'/.exec(line('keep'))![1]! }
+  return { message, line, warn, token: /=(\w+)/.exec(line('replay'))![1]! }
 }
 
 describe('a failure (of this test)', LONG, () => {
@@ -89,6 +90,7 @@ describe('a failure (of this test)', LONG, () => {
       'replay',
       'keep',
     ])
+    expect(message.split(token)).toHaveLength(2)
     const pattern = "'a failure \\(of this test\\).+has each line once, and its report is attached$'"
     expect(line('replay')).toBe(
       `TRIAL_REPLAY=${token} npx vitest run ${relative('', task.file.filepath)} -t ${pattern}`,
@@ -116,7 +118,8 @@ describe('a failure (of this test)', LONG, () => {
     const { line, warn } = await failure()
     const run = (seed: string, partitions: number) =>
       runTrials({ workload: writing(() => true, { partitions }), seeds: 0, regressions: [seed], out: emptyFolder() })
-    const ofBuild = (buildBits: number): string => portableSeedOf({ ...readPortableSeed(line('seed')), buildBits })
+    const origin = await originOfSeed(line('seed'), [writing(() => true)])
+    const ofBuild = (buildBits: number): string => portableSeedOf({ ...origin, buildBits })
     await run(line('seed'), 1)
     await run(ofBuild(1), 1)
     expect(warn).not.toHaveBeenCalled()

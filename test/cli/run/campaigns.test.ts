@@ -79,7 +79,7 @@ describe('a campaign that is killed', LONG, () => {
     const { code, stdout } = await trial(cwd, 'run', '--resume', '--progress', 'none')
     expect(code).toBe(1)
     expect(stdout).toContain(`going on after ${count(finished.length, 'finished trial')}`)
-    expect(stdout).toMatch(/\nFAIL doom {2}It had to be\.[^]*\ndoom: 2 more trials fail alike: seeds \w+, \w+\n/)
+    expect(stdout).toMatch(/\nFAIL doom {2}It had to be\.[^]*\ndoom: 2 more trials fail alike\n/)
     expect(stdout).toContain('\n6 trials: 3 valid, 3 invalid in ')
     expect(stdout).not.toMatch(/isr-shrink|marks:/)
     const all = linesIn(lines)

@@ -12,6 +12,7 @@ import { createTrialRunner } from '../../../src/campaign/subjects/simulation/cam
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { TestOutput } from '../../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../../src/api/vitest/test-request.ts'
+import { seedOf } from '../../../src/stored/seeds/portable-seed.ts'
 import { LONG } from '../../long.ts'
 import { emptyFolder, ENTRY, paste, removeFolders, trialAfter } from '../run-cli.ts'
 
@@ -39,8 +40,7 @@ describe("a user's workload that fails in each trial", LONG, () => {
   it('is announced before the shrinker runs, and its text comes before the what-if runs', async () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => void events.push('found'))
     const output = new TestOutput()
-    const asked = await testRequestOf({ ...options, seeds: 1, out: emptyFolder() }, output)
-    const request = { ...asked, announcesSeeds: false }
+    const request = await testRequestOf({ ...options, seeds: 1, out: emptyFolder() }, output)
     const record = new CampaignRecord(request, [{ onFailure: () => void events.push('text') }], output, false)
     const onShrinking = (): void => void events.push('shrinks')
     const { failures } = await runRequest(request, record, output, {
@@ -49,9 +49,7 @@ describe("a user's workload that fails in each trial", LONG, () => {
     })
     expect(events.join(' ')).toMatch(/^run found shrinks .*run text run( run)*$/)
     expect(hasWhatIf(failures[0]!.report!)).toBe(true)
-    const [title, ...others] = String(warn.mock.calls[0]).split('\n')
-    for (const part of ['doom', failures[0]!.seed, 'It had to be.']) expect(title).toContain(part)
-    expect(others.map(line => line.trim().split(' ')[0])).toEqual(['note', 'replay'])
+    expect(warn.mock.calls[0]).toEqual([`found doom in doomed, seed ${seedOf(failures[0]!)}: It had to be.`])
   })
 
   it('is announced once by runTrials, with a seed that fails again', async () => {
@@ -101,13 +99,13 @@ describe('a simulated service that gives up a call', LONG, () => {
         return write.call(process.stderr, text)
       }`)
     expect([code, stdout.includes('FAIL')], stderr).toEqual([130, false])
-    // The token of so many records is long, so the announcement has the seed, and the interrupt prints the token.
+    // The announcement has the seed, and the interrupt prints the token.
     const commands = stderr.match(/node \S+ replay .*/g) ?? []
     expect(
       commands.map(command => tokensIn(command).length),
       stderr,
-    ).toEqual([0, 1])
-    const replayed = await paste(cwd, `${commands[1]} --no-report`)
+    ).toEqual([1])
+    const replayed = await paste(cwd, `${commands[0]} --no-report`)
     expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
   })
 

@@ -1,5 +1,5 @@
 /**
- * Tests what each reporter writes about a campaign: equal failures once with the seeds of the others, an interruption
+ * Tests what each reporter writes about a campaign: equal failures once with the number of the others, an interruption
  * wherever one looks, and texts of users as text.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -112,7 +112,7 @@ describe('every reporter', () => {
   it('has the failure once, by its best report, with the seeds of the others', () => {
     for (const [name, text] of Object.entries(files)) {
       if (name === 'jsonl' || name === 'json' || name === 'lcov') continue
-      expect(text, name).toContain('2 more trials fail alike: seeds seed0, seed2')
+      expect(text, name).toMatch(/2 more trials fail alike(?!: seed)/)
     }
     expect(JSON.parse(files['json']!)).toMatchObject({
       invalid: 3,

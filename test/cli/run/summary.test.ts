@@ -168,7 +168,7 @@ it('a merged failure has at most 5 further lines', async () => {
 
 /** The lines around the failure and its announcement repeat neither its report nor its command. */
 function expectBriefFailure(outcome: Outcome): void {
-  const stderr = outcome.stderr.replace(/^found .*\n(?: .*\n)+/m, '')
+  const stderr = outcome.stderr.replace(/^found .*\n/m, '')
   const around = screenOf({ ...outcome, stderr, stdout: outcome.stdout.replace(/^FAIL .*\n(?:[ >].*\n)+/m, '') })
   expect(outcome.code).toBe(1)
   expect(around.length, outcome.stdout).toBeLessThanOrEqual(5)

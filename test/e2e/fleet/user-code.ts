@@ -99,7 +99,7 @@ export function checkPoison(): Promise<string> {
       const { code, digests, undecided } = await answersOf(fleet, victim, starter)
       assert.deepEqual([code, digests.map(trial => trial[2])], [2, ['valid', 'unknown', 'valid']], starter.output)
       assert.match(undecided[0]!.reason, reason)
-      assert.match(starter.output, new RegExp(`unknown: seed ${undecided[0]!.seed}\\w* of wild`))
+      assert.match(starter.output, /unknown: seed \w+ of wild/)
       assert.equal(workers === 1, victim === 'pid')
     }
     await assertNothingLeft(fleet)

@@ -80,9 +80,8 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     const { code, stderr, failures, folder, passes } = await run(env, {}, ...flags)
     expect(code).toBe(1)
     // The duplicate is still announced as soon as it is seen.
-    expect(stderr.match(/(?<=^UNCONFIRMED )\S+/gm)).toEqual(['handled-twice', 'never-handled'])
-    const tokens = stderr.match(/(?<= replay )r\d-\S+/g)!
-    expect(tokens.map(token => readExperimentToken(token).anomaly)).toEqual(['handled-twice', 'never-handled'])
+    expect(stderr.match(/(?<=^found )\S+(?= in \S+, unconfirmed, with )/gm)).toEqual(['handled-twice', 'never-handled'])
+    expect(failures.map(({ token }) => readExperimentToken(token!).anomaly)).toEqual(['never-handled', 'handled-twice'])
     for (const { report } of failures) expect(stderr).toContain(report)
     expect(passes[0].tried.at(-1)).toMatchObject({ round: REFUSAL, verdict: 'invalid' })
     expect(failures).toMatchObject([

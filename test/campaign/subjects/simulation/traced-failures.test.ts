@@ -71,6 +71,6 @@ it('counts untraced failures with the first that looks alike, and says that thei
   add(1, 'lost by a')
   add(2, 'lost', { isUntraced: true })
   expect(tally.result.failures.map(othersOf)).toEqual([
-    '5 more trials fail alike (1 not traced, so the cause may differ): seeds s1, s2 and 3 more',
+    '5 more trials fail alike (1 not traced, so the cause may differ)',
   ])
 })

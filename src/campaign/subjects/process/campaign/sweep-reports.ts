@@ -91,7 +91,8 @@ export async function reportUnconfirmed(
     () => undefined,
   )
   const kept = report ?? reproductionOf(failure, finding.anomaly, '', workload, options).command
-  output.warn(`${earlyLine({ plan: run.plan, finding }, workload, 'not confirmed yet')} (${kept})`)
+  const name = `unconfirmed, with ${describeExperiments(failure)}`
+  output.warn(`${earlyLine({ plan: run.plan, finding }, workload, name)} (${kept})`)
   return report
 }
 

@@ -1,0 +1,93 @@
+/** A short seed names a run by its place in a campaign, and gives either that run or an error. */
+import { resolve } from 'node:path'
+import { expect, it } from 'vitest'
+import { baseSeedOf } from '../../src/campaign/request/campaign-settings.ts'
+import { generateOptionsOf } from '../../src/campaign/request/generate-settings.ts'
+import { createTrialRunner } from '../../src/campaign/subjects/simulation/campaign-trial.ts'
+import { originOfRun } from '../../src/campaign/subjects/simulation/run-origin.ts'
+import { defineService } from '../../src/index.ts'
+import { trialSeed } from '../../src/plan/seed-random.ts'
+import { intactWords } from '../../src/replay/intact-words.ts'
+import { UnknownWorkload } from '../../src/replay/reproduction.ts'
+import { originIn, portableSeedOf } from '../../src/stored/seeds/portable-seed.ts'
+import type { SeedOrigin } from '../../src/stored/seeds/seed-origin.ts'
+import { shortSeedIn } from '../../src/stored/seeds/short-seed.ts'
+import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
+import { LONG } from '../long.ts'
+import { originOfSeed } from './origin-of-seed.ts'
+
+const BUILT_IN = BUILT_IN_WORKLOADS[0]!
+
+function originAt(baseSeed: string, index: number, flags = {}): SeedOrigin {
+  const seed = trialSeed(baseSeed, index)
+  const generate = generateOptionsOf(flags, BUILT_IN.name)
+  const options = { generate, baseSeed, sweepsEvery: 1, shrinkBudget: 0, verifyEvery: 0 }
+  const job = { index, seed, workload: BUILT_IN.name }
+  return { ...originOfRun({ seed, choice: {} }, { job, options, workload: BUILT_IN }), buildBits: 0xffff }
+}
+
+it.each([baseSeedOf(undefined).padEnd(6, 'z'), BUILT_IN.name])(
+  'has 24 characters at most with the base seed %#',
+  base => {
+    expect(portableSeedOf({ ...originAt(base, 999), planBits: 0xffff }).length).toBeLessThanOrEqual(24)
+  },
+)
+
+it.each([
+  ['a', 0, {}],
+  [BUILT_IN.name, 70_000, {}],
+  ['Night 7_s3', 5, { faults: 'crash', brokers: '1' }],
+  ['0123456789abcdef0123456789abcdef01234567', 5, {}],
+])('gives trial %#, with its options, where no file has it', async (baseSeed, index, flags) => {
+  const origin = originAt(baseSeed, index, flags)
+  expect(await originOfSeed(portableSeedOf(origin), BUILT_IN_WORKLOADS)).toEqual({ ...origin, planBits: 0 })
+})
+
+it('keeps its meaning', () => {
+  expect(shortSeedIn('PINNED')).toEqual({})
+})
+
+it('is refused if it is cut off or has a changed letter, and found if it is broken into lines', () => {
+  const seed = portableSeedOf(originAt('night7', 12))
+  const changed = [...seed].map((letter, at) => [...seed].with(at, letter === '2' ? '1' : '2').join(''))
+  const cut = [...seed].map((_, at) => seed.slice(0, at))
+  expect([...changed, ...cut].filter(shortSeedIn)).toEqual([])
+  expect(intactWords(`seed ${seed.slice(0, 14)}\n  ${seed.slice(14)} of a`)).toEqual([seed])
+  expect(() => baseSeedOf(seed)).toThrow('is the seed of one trial')
+})
+
+it('is not printed for an origin that has other options than the run at its place', () => {
+  const origin = originAt('a', 3)
+  expect(originIn(portableSeedOf({ ...origin, options: { brokers: 2 } }))).toMatchObject({ options: { brokers: 2 } })
+})
+
+const mailer = (name = 'mailer') =>
+  defineService({
+    name,
+    entry: resolve('test/service/programs/mailer.cjs'),
+    env: { MAIL_URL: 'http://mail.example.com' },
+    feeds: [{ name: 'orders', value: id => ({ id, account: id }) }],
+    instances: 1,
+    records: [4, 4],
+  })
+
+it('gives each run of an experiment, and no other trial once the campaign has changed', LONG, async () => {
+  const workload = mailer()
+  const origins: SeedOrigin[] = []
+  const options = { generate: generateOptionsOf({}, 'mailer', true), baseSeed: 'a', sweepsEvery: 1 }
+  const runTrial = await createTrialRunner({ ...options, shrinkBudget: 0, verifyEvery: 0 }, [workload], {
+    onRun: origin => void origins.push(origin),
+    onFailure: async () => false,
+    onExecution() {},
+  })
+  for (const index of [1, 2]) await runTrial({ index, seed: trialSeed('a', index), workload: 'mailer' })
+  expect(origins.length).toBeGreaterThan(2)
+  for (const origin of origins) {
+    expect(portableSeedOf(origin).length).toBeLessThanOrEqual(24)
+    expect(await originOfSeed(portableSeedOf(origin), [workload])).toEqual({ ...origin, planBits: 0 })
+  }
+  const [first] = origins
+  const moved = portableSeedOf({ ...first!, place: { ...first!.place!, index: 2 } })
+  await expect(originOfSeed(moved, [workload])).rejects.toThrow('no longer gives its trial')
+  await expect(originOfSeed(portableSeedOf(first!), [mailer('other')])).rejects.toThrow(UnknownWorkload)
+})
