@@ -47,11 +47,13 @@ export function keepsFailure(
   hasGeneratedValues = hasStoredInput(operations),
 ): boolean {
   if (!sameReason(workload, found, other, hasGeneratedValues)) return false
-  const [before, after] = [found, other].map(stateEvidenceOf)
+  const before = stateEvidenceOf(found)
+  const after = stateEvidenceOf(other)
   if (before === undefined || after === undefined) return true
   if (before.difference !== after.difference) return false
   if (before.drift !== undefined && after.drift !== undefined && before.drift !== after.drift) return false
-  const [[was], [is]] = [before.values, after.values]
+  const [was] = before.values
+  const [is] = after.values
   if (before.difference !== 'changed' || was === undefined) return true
   if (was.column !== is?.column) return false
   if (operations.some(operation => storedInputOf(operation)?.path?.length)) return true

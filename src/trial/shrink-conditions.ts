@@ -104,7 +104,11 @@ async function shrinkPlan(failed: FailedTrial, options: ShrinkFailureOptions): P
   const { token, plan, result, finding } = smallest.plan === shrunk.plan ? shrunk : unshrunk(smallest)
   return {
     ...shrunk,
-    ...{ token, plan, result, finding, executions },
+    token,
+    plan,
+    result,
+    finding,
+    executions,
     before: start.plan.operations === failed.plan.operations ? shrunk.before : unshrunk(failed).before,
     removed: [...omittedFaults(failed.plan, start.plan), ...shrunk.removed],
     cutShort: shrunk.cutShort || (shrunk.executions === 0 && shrinkBudget > 0),

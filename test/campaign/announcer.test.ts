@@ -47,7 +47,7 @@ it.each([
 
 it('announces a failure in one line, with its seed and without its token', () => {
   const lines: string[] = []
-  const request = { workloads: [{ ...workload, name: 'own' }] }
+  const request = { workloads: [{ ...workload, name: 'own' }], maxFailures: 0 }
   const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
   const { plan, finding } = failing(0, false).failure!
   const origin = { seed: 'abc', workload: 'own', options: {} }

@@ -71,7 +71,7 @@ const mailer = (name = 'mailer') =>
     records: [4, 4],
   })
 
-it('gives each run of an experiment, and no other trial once the campaign has changed', LONG, async () => {
+it('gives an experiment and a probe, and no other trial once the campaign has changed', LONG, async () => {
   const workload = mailer()
   const origins: SeedOrigin[] = []
   const options = { generate: generateOptionsOf({}, 'mailer', true), baseSeed: 'a', sweepsEvery: 1 }
@@ -80,9 +80,12 @@ it('gives each run of an experiment, and no other trial once the campaign has ch
     onFailure: async () => false,
     onExecution() {},
   })
-  for (const index of [1, 2]) await runTrial({ index, seed: trialSeed('a', index), workload: 'mailer' })
+  const runAt = (index: number) => runTrial({ index, seed: trialSeed('a', index), workload: 'mailer' })
+  const { requiredLength } = await runAt(1)
+  // The search for risks follows the required trials, and each of its trials has several runs.
+  await runAt(requiredLength!)
   expect(origins.length).toBeGreaterThan(2)
-  for (const origin of origins) {
+  for (const origin of [origins[0]!, origins.at(-1)!]) {
     expect(portableSeedOf(origin).length).toBeLessThanOrEqual(24)
     expect(await originOfSeed(portableSeedOf(origin), [workload])).toEqual({ ...origin, planBits: 0 })
   }

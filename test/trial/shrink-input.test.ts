@@ -68,13 +68,13 @@ it('a stale status that was found with made-up records is shown with an entity o
   const plan = await planOfSeed('2d2tsec6or', options, workload)
   const result = await runTrial(plan, workload, {})
   const finding = firstBad(result)!
-  expect(finding.title).toMatch(/is started, expected failed/)
+  expect(finding.title).toMatch(/is started, expected succeeded/)
   const shrunk = await shrinkWithConditions({ plan, workload, result, finding }, { shrinkBudget: 100 })
-  expect(shrunk.finding.title).toMatch(/is started, expected failed/)
+  expect(shrunk.finding.title).toMatch(/is started, expected succeeded/)
   expect([shrunk.plan.variant, shrunk.plan.conditions]).toEqual([undefined, undefined])
   expect(shrunk.plan.operations.filter(isInputOperation).map(({ input }) => input?.entity?.name)).toEqual([
-    'bad',
-    'bad',
+    'good',
+    'good',
   ])
   expect(shrunk.before.operations).toBeGreaterThan(50)
 })

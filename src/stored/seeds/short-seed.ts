@@ -70,7 +70,12 @@ export function shortSeedOf(origin: SeedOrigin, place: CampaignPlace): string {
   const areFew = workloads <= 2 ** WIDTHS.otherWorkloads
   const rest = JSON.stringify({
     index,
-    ...{ options, checkers, skipsRisks, anomaly, isFollowed, lacksFaults },
+    options,
+    checkers,
+    skipsRisks,
+    anomaly,
+    isFollowed,
+    lacksFaults,
     ...(baseSeed !== prefix && !isSeededByName && { baseSeed }),
     ...(!areFew && { workloads }),
   })
