@@ -44,7 +44,13 @@ it.each([
 })
 
 it('keeps its meaning', () => {
-  expect(shortSeedIn('PINNED')).toEqual({})
+  expect(shortSeedIn('a_s3DfiPth1WorjMA9')).toEqual({
+    place: { baseSeed: 'a', index: 4, runBits: 38_011, workloads: 1 },
+    isSeededByName: false,
+    workloadBits: 1_003,
+    planBits: 5_035,
+    buildBits: 53_820,
+  })
 })
 
 it('is refused if it is cut off or has a changed letter, and found if it is broken into lines', () => {
