@@ -1,6 +1,6 @@
 /** Prints the story of a failure, with the replay command that suits its reader. */
 import type { ReportModel } from '../../reports/report-model.ts'
-import { digestTexts } from '../../reports/text/terminal-digest.ts'
+import { printedTexts } from '../../reports/text/short-lines.ts'
 import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { CliOutput, Style } from './output.ts'
 import { withReplayCommand } from './replay-command.ts'
@@ -20,7 +20,7 @@ export function printFailure(failure: PrintedFailure, output: CliOutput): void {
 
 /** @param report the path of the page; null: none is written */
 export function printVerdict(model: ReportModel, report: string | null, output: CliOutput): void {
-  printFailure({ ...digestTexts(model, report), token: model.reproduce.token, report }, output)
+  printFailure({ ...printedTexts(model, report), token: model.reproduce.token, report }, output)
 }
 
 const colourOf = (headline: string): Style =>

@@ -55,14 +55,17 @@ export function plansWithOwnEntity({ variant: _, ...plan }: Plan, workload: Work
   const first = plan.operations.find(isSentInput)
   const others = plan.operations.filter(operation => !isSentInput(operation))
   if (first === undefined || others.some(isInputOperation)) return []
-  const own = baselinePlan(inVariant(workload, undefined), OWN_INPUT.operations).operations.filter(isEntityStep)
-  const fitting = inputGroups(own).filter(steps =>
-    steps.every(step => step.f === first.f && others.every(({ id }) => id !== step.id)),
+  const own = baselinePlan(inVariant(workload, undefined), OWN_INPUT.operations)
+  const fitting = inputGroups(own.operations.filter(isEntityStep)).filter(steps =>
+    steps.every(step => others.every(({ id }) => id !== step.id)),
   )
   const kinds = new Map(fitting.map(steps => [steps[0]!.input!.entity!.name, steps]))
   return [...kinds.values()].slice(0, OWN_INPUT.entities).map(steps => {
-    const sent = steps.map(step => ({ ...step, at: first.at, client: first.client }))
-    return { ...plan, operations: [...others, ...sent].sort((a, b) => a.at - b.at) }
+    const senders = own.clients.filter(
+      ({ host }) => steps.some(({ client }) => client === host) && plan.clients.every(one => one.host !== host),
+    )
+    const operations = [...others, ...steps.map(step => ({ ...step, at: first.at }))].sort((a, b) => a.at - b.at)
+    return { ...plan, clients: [...plan.clients, ...senders], operations }
   })
 }
 

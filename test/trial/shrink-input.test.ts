@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
-import { isInputOperation } from '../../src/config/input.ts'
+import { isInputOperation, isSingleSend } from '../../src/config/input.ts'
 import { defineService } from '../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -78,17 +78,18 @@ it('a stale status stays that status, and is shown with an entity of the samples
     expect(entities).toEqual(['good', 'good'])
     return shrunk
   }
-  const { plan, before } = await shrunkOf(await planOfSeed('2d2tsec6or', options, workload))
+  const generated = await planOfSeed('2d2tsec6or', options, workload)
+  const { plan, before } = await shrunkOf(generated)
   expect(before.operations).toBeGreaterThan(50)
 
   // In the variant, the first two steps of this entity are `started` and `succeeded`. The third send is of another.
-  const { input: _, ...send } = plan.operations.find(isInputOperation)!
+  const send = generated.operations.find(isSingleSend)!
   const positions = [
     { entity: 12, step: 0 },
     { entity: 12, step: 1 },
     { entity: 13, step: 0 },
   ]
-  const madeUp = positions.map(position => ({ ...send, partition: 0, id: operationIdOf(position) }))
+  const madeUp = positions.map(position => ({ ...send, at: 0, partition: 0, id: operationIdOf(position) }))
   const operations = [...plan.operations.filter(one => !isInputOperation(one)), ...madeUp]
-  await shrunkOf({ ...plan, variant: options.variant, operations })
+  await shrunkOf({ ...plan, clients: generated.clients, variant: options.variant, operations })
 })

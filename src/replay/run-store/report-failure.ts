@@ -8,7 +8,7 @@ import type { FailureConditions, ReportModel, VerdictSection } from '../../../re
 import { acceptingSetting } from '../../../reports/story/finding-fields.ts'
 import { acceptLines, causeLines, closingLines, field } from '../../../reports/text/cause-lines.ts'
 import { withLine } from '../../../reports/callers.ts'
-import { digestTexts } from '../../../reports/text/terminal-digest.ts'
+import { printedTexts } from '../../../reports/text/short-lines.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Repetition } from '../../plan/sweep/sweep.ts'
 import type { Needs } from '../../config/needs.ts'
@@ -146,7 +146,7 @@ export function textsOf(model: ReportModel, report: string | null) {
   return {
     report,
     command: model.reproduce.command,
-    ...digestTexts(model, report),
+    ...printedTexts(model, report),
     ...(accept !== undefined && { accept }),
     ...(wrongClocks && { wrongClocks }),
     story: model.verdict.whatHappened.map(({ text }) => text),
