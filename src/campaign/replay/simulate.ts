@@ -1,5 +1,5 @@
 /** Replays a plan or a recording in the simulation, compares it with the recorded run, and prepares its report. */
-import { digestTexts } from '../../../reports/text/terminal-digest.ts'
+import { printedTexts } from '../../../reports/text/short-lines.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
 import { prepareOut, prepareReport } from '../../replay/run-store/write-artifacts.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
@@ -124,5 +124,5 @@ async function divergenceOf(likeness: Likeness, expected: Reproduction, { digest
 function failuresOf({ finding, model }: TracedRun, report: string | null): Replayed['failures'] {
   if (finding === undefined) return []
   const { token, command } = model.reproduce
-  return [{ anomaly: finding.anomaly, title: finding.title, ...digestTexts(model, report), token, command, report }]
+  return [{ anomaly: finding.anomaly, title: finding.title, ...printedTexts(model, report), token, command, report }]
 }
