@@ -3,6 +3,7 @@
  * the index of the trial, and hashes of all that the campaign has derived from that index. A replay derives it again,
  * and the hashes show whether it has come to the same run.
  */
+// oxlint-disable-next-line no-restricted-imports -- simulated code does not import this file
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import * as z from 'zod/mini'
 import { SHORT_FORMAT } from '../../base/names/token-form.ts'
