@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { firstSamples, givenRecords } from '../../src/init/given/given-input.ts'
+import { firstSamples, givenRecords, givenRoutes } from '../../src/init/given/given-input.ts'
 import { samplesCode } from '../../src/init/records/record-plan.ts'
 import type { SamplesDefinition } from '../../src/service/definition/feeds/definition.ts'
 import { parseSamples, scanSamples } from '../../src/formats/samples/read-samples.ts'
@@ -90,6 +90,19 @@ it('takes a key beside a JSON value for a record, unless the ids name fields of 
   expect(sentValue(JSON.stringify(record), { ids: ['value.value.id'] })).toEqual({ key: 'k1', value: { id: ID } })
   const setting = { key: 'retries', value: 3 }
   expect(read(JSON.stringify(setting)).samples).toMatchObject([{ value: setting }])
+})
+
+it.each([{}, { topic: 'news' }, { offset: 1 }])('keeps a request with `key`, `value` and %j whole', more => {
+  const body = { key: 'a', value: { id: 1 }, ...more }
+  const file = fileWith(JSON.stringify(body))
+  const notes: string[] = []
+  const [route] = givenRoutes(`POST /kv=${file}`, String, note => notes.push(note))
+  expect([notes, samplesCode(route!.plans[0]!)]).toEqual([[], expect.stringContaining('value.value.id')])
+  const sent = (ids: string[]) => {
+    const requests = [{ method: 'POST', path: '/kv/{id}', samples: { file, ids } }]
+    return (withSamples({ name: 'a', requests }, '.').requests![0]!.body as (id: number) => unknown)(ID)
+  }
+  expect([sent([]), sent(['value.value.id'])]).toEqual([body, { ...body, value: { id: ID } }])
 })
 
 it('tells a value with the field `value: null` from a tombstone in an envelope', () => {

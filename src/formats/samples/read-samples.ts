@@ -43,16 +43,20 @@ const METADATA = /^(?:(?:CreateTime|LogAppendTime|Partition|Offset|Delivery|Epoc
 
 export const isMetadataColumn = (column: string): boolean => METADATA.test(column)
 
-/**
- * @param last the position after which it stops reading
- * @param isValue whether an object with `value: null` and unknown fields is a value, also beside other envelopes
- * @throws TrialError('input')
- */
+export interface ScanOptions {
+  /** The position after which it stops reading. */
+  readonly last?: number
+  /** Whether an object with `value: null` and unknown fields is a value, also beside other envelopes. */
+  readonly isValue?: (whole: Sample) => boolean
+  /** The samples are requests, whose body may well have the fields `key` and `value`. */
+  readonly areRequests?: boolean
+}
+
+/** @throws TrialError('input') */
 export function scanSamples(
   { text, isCut }: SampleText,
   name: string,
-  last = Infinity,
-  isValue?: (whole: Sample) => boolean,
+  { last = Infinity, isValue, areRequests = false }: ScanOptions = {},
 ): SampleFile {
   const pasted = new PastedJson(text, name, isCut)
   const all: Sample[] = []
@@ -60,7 +64,7 @@ export function scanSamples(
   for (const found of pasted.values()) {
     if (++number > last) break
     const data = pasted.parse(found)
-    const parts = found.columns.length > 0 ? ofColumns(found.columns, data) : partsOf(data)
+    const parts = found.columns.length > 0 ? ofColumns(found.columns, data) : partsOf(data, areRequests)
     all.push({ number, ...parts })
   }
   const hasEnvelopes = all.some(({ envelope, value }) => envelope !== undefined && value !== null)
@@ -120,9 +124,9 @@ export function sampleEnvelopeOf(item: unknown): Fields | undefined {
   return isByHand ? item : envelopeOf(item)
 }
 
-function partsOf(item: unknown): Omit<Sample, 'number'> {
+function partsOf(item: unknown, isRequest: boolean): Omit<Sample, 'number'> {
   if (!isObject(item)) return { headers: {}, value: item }
-  const envelope = sampleEnvelopeOf(item)
+  const envelope = isRequest ? undefined : sampleEnvelopeOf(item)
   if (envelope !== undefined) {
     const isCertain = hasOnly(envelope, ENVELOPE) && ('topic' in envelope || 'headers' in envelope)
     return isCertain ? recordOf(envelope) : { ...recordOf(envelope), envelope }

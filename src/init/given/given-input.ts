@@ -58,8 +58,8 @@ const MAX_READ = 5_000
 const MAX_NAMED_LINES = 5
 
 /** @throws TrialError('input') */
-export function firstSamples(source: SampleText, file: string, note: Note = () => {}): SampleFile {
-  const read = scanSamples(source, file, MAX_READ)
+export function firstSamples(source: SampleText, file: string, note: Note = () => {}, areRequests = false): SampleFile {
+  const read = scanSamples(source, file, { last: MAX_READ, areRequests })
   const { samples, skipped, hasMore } = read
   // The bytes of a binary value may happen to be valid UTF-8.
   if (samples.some(({ value }) => typeof value === 'string' && hasControlCharacter(value))) throw binaryError(file)
@@ -125,7 +125,7 @@ export function givenRoutes(word: string, inProject: InProject, note?: Note): re
     const what = `'${file}' describes no ${named ?? 'POST, PUT or PATCH'} with a body of JSON`
     throw new TrialError('input', what, "give a sample of the body: --request 'POST /orders=order.json'")
   }
-  const { samples, hasMore } = firstSamples(source, file, note)
+  const { samples, hasMore } = firstSamples(source, file, note, true)
   if (!named && samples.some(({ route }) => route === undefined))
     throw new TrialError('usage', `'${file}' does not say where to send it`, `--request 'POST /orders=${file}'`)
   return [...new Set(samples.map(({ route }) => named ?? route!))].map(route => {

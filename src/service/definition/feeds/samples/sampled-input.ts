@@ -199,13 +199,14 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
 }
 
 /** Reads no further than the definition needs. @throws TrialError('input') */
-function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): readonly Sample[] {
+function neededSamples({ file, only, ids }: SamplesDefinition, { folder, topic }: SamplesPlace): readonly Sample[] {
   const last = (Array.isArray(only) && Math.max(0, ...only)) || Infinity
   const source = readSampleText(resolve(folder, file), file)
   if (source.isCut && last === Infinity) throw new LimitError('file-size', file)
   // A value may look like an envelope, as a dead letter does. The names in `ids` show which one is meant.
   const namedIn = (sample: Sample): number => [ids].flat().filter(name => fieldsOfSample(sample).has(name)).length
-  const { samples, tombstones } = scanSamples(source, file, last, whole => namedIn(whole) > 0)
+  const isValue = (whole: Sample): boolean => namedIn(whole) > 0
+  const { samples, tombstones } = scanSamples(source, file, { last, isValue, areRequests: topic === undefined })
   const leadOfWhole = (one: Sample): number => (one.envelope ? namedIn(wholeEnvelope(one)) - namedIn(one) : 0)
   // Where they do not, the sample is read like the others of its file.
   const usualLead = samples.reduce((sum, one) => sum + leadOfWhole(one), 0)
@@ -217,10 +218,10 @@ function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): 
 
 function chosenSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refuse) {
   const { file, only } = given
-  const { folder, place, topic, entities = [] } = where
+  const { place, topic, entities = [] } = where
   let all: readonly Sample[]
   try {
-    all = neededSamples(given, folder)
+    all = neededSamples(given, where)
   } catch (error) {
     if (!(error instanceof TrialError)) throw error
     return refuse(`has samples${place} that cannot be used: ${error.message}`, error.hint ?? SAMPLES_EXAMPLE)
