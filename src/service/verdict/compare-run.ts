@@ -24,6 +24,7 @@ import { findShortfalls } from './ids/topic-shortfalls.ts'
 import { topicsWithoutRole } from './exemptions/topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
 import { compareDeadLetters, findWrongRejections, findAllowedLosses } from './acceptance/allowed-damage.ts'
+import { findBatchFields } from './ids/batch-fields.ts'
 import { findLateRepeat } from './ids/late-repeats.ts'
 import { findOvertaking } from './exemptions/overtaking-steps.ts'
 import type { Mutable } from '../../base/mutable.ts'
@@ -172,9 +173,12 @@ async function compareWith(
   const idComparison: Mutable<ServiceComparison> = { baseline, exceptions: exemptions }
   if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
   if (unnamed !== undefined) idComparison.unnamedDeadLetter = unnamed
-  if (stateCheck !== 'unconfirmed-ids')
-    Object.assign(idComparison, await findWithoutFaults(checkIds(trial, idComparison, sinks), references, compared))
-  if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return idComparison
+  if (stateCheck === 'unconfirmed-ids') return idComparison
+  const steps = checkIds(trial, idComparison, sinks)
+  Object.assign(idComparison, await findWithoutFaults(steps, references, compared))
+  const batchFields = await findBatchFields(steps, references, sinks)
+  if (batchFields !== undefined) idComparison.batchFields = batchFields
+  if (stateCheck === 'none') return idComparison
   const checkedRun = checkedRunOf(definition, trial, idComparison)
   const { steps: checkedSteps } = checkedRun
   const findings = idFindings(checkedRun)

@@ -174,6 +174,8 @@ export interface ServiceComparison {
   readonly wrongRejections?: readonly number[]
   /** It is absent if the services did not finish, or if shrinking has skipped the state comparison. */
   readonly state?: StateResult
+  /** By endpoint, the fields beside the items of a repeated batch that vary with the batch without faults. */
+  readonly batchFields?: Readonly<Record<string, readonly string[]>>
   readonly lateRepeat?: LateRepeat
   /** For each loss in the state that `allowed` accepts, the steps that have written that row without faults. */
   readonly allowedLosses?: readonly (readonly number[])[]

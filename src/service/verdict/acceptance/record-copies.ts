@@ -71,25 +71,40 @@ export function fieldsOfDifferingCopies({ effects, expected }: RepeatedRecords, 
 }
 
 /**
- * Reduces each batch to the items of one step. A batch that is sent again may hold other steps, although the repeated
- * item is equal. Side effects that are no batches stay whole.
+ * Splits each batch into the items of one step and the fields beside all items, such as the path of a call.
+ * @returns undefined if the side effects are no batches, or have no other step
  */
-export function ownItems(repeat: RepeatedRecords, id: number): RepeatedRecords {
-  const split = repeat.effects.map(source => {
+export function splitBatches(effects: readonly SideEffect[], id: number) {
+  const split = effects.map(source => {
     const items = itemsOf({ source, cells: new Map(), ids: [...idsIn(source.text)] })
     return { source, items, own: items.filter(({ ids }) => ids.includes(id)) }
   })
   if (split.some(({ own }) => own.length === 0) || split.every(({ items, own }) => items.length === own.length))
-    return repeat
-  const effects = split.map(({ source, own }) => {
+    return undefined
+  return split.map(({ source, items, own }) => {
+    const ofItems = [...new Set(items.flatMap(({ cells }) => [...cells.keys()]))]
+    const beside = [...cellsOf(source)].filter(([column]) => !ofItems.some(one => isWithin(one, column)))
     const columns = groupBy(
       own.flatMap(({ cells }) => [...cells]),
       ([column]) => column,
     )
-    const row = [...columns].map(([column, cells]) => [column, cells.map(([, cell]) => cell).join(ITEM_SEPARATOR)])
-    return { ...source, row: Object.fromEntries(row) }
+    const cells = [...columns].map(
+      ([column, all]) => [column, all.map(([, cell]) => cell).join(ITEM_SEPARATOR)] as const,
+    )
+    return { own: cells, beside: { ...source, row: Object.fromEntries(beside) } }
   })
-  return { ...repeat, effects }
+}
+
+/**
+ * Removes the items of other steps from each batch, because a batch that is sent again may hold other steps.
+ * @param batchFields the fields beside the items that vary with the batch without faults, and are removed too
+ */
+export function ownItems(repeat: RepeatedRecords, id: number, batchFields: readonly string[] = []): RepeatedRecords {
+  const effects = splitBatches(repeat.effects, id)?.map(({ own, beside }) => {
+    const kept = Object.entries(beside.row).filter(([column]) => !batchFields.includes(column))
+    return { ...beside, row: Object.fromEntries([...kept, ...own]) }
+  })
+  return effects === undefined ? repeat : { ...repeat, effects }
 }
 
 /** Returns the fields, apart from the ignored ones, that are not equal in all records. */

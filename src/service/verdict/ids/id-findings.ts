@@ -119,7 +119,7 @@ export function repeatFindings(
     step.repeats
       .filter(repeat => repeat.isAllowed === isAllowed)
       .map(repeat => {
-        const items = ownItems(repeat, step.id)
+        const items = ownItems(repeat, step.id, comparison.batchFields?.[sinks.endpointOf(repeat.sink)])
         const timesIn = ({ effects }: RepeatedRecords) => differingTimes(effects, step, sinks.of(repeat.sink), run)
         return { step, repeat, items, times: [...new Set([repeat, items].flatMap(timesIn))] }
       }),

@@ -65,6 +65,22 @@ describe('a record that is sent again in another batch', () => {
     expect(evidence).not.toHaveProperty('differsIn')
   })
 
+  it.each<[string, (decision: string) => readonly [string, object]]>([
+    ['body.decision', decision => ['', { decision }]],
+    ['query.decision', decision => [`?decision=${decision}`, {}]],
+  ])('gets none if %s differs, which depends on the input and not on the batch', async (field, callOf) => {
+    const model: Model = {
+      handle({ n, fault }, world) {
+        const rows = [n, ...(fault ? [n + 100] : [])].map(one => ({ id: idOf(one), path: '/docs' }))
+        const [query, fields] = callOf(fault === 'again' || n === 4 ? 'rejected' : 'approved')
+        world.call(`http://store.test/rows${query}`, { ...fields, count: rows.length, rows })
+      },
+      sinks: { 'host store.test': {} },
+    }
+    const { evidence } = await verdictOf(model, [0, [0, 'again'], 2, 4, ...odd])
+    expect(evidence).toMatchObject({ accept: '', differsIn: [field] })
+  })
+
   it('gets none if its own item differs', async () => {
     expect(await evidenceOf('/other')).toMatchObject({ accept: '', differsIn: ['body.rows[].path'] })
   })
