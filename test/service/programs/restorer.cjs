@@ -1,6 +1,7 @@
 // Counts events. It writes the count after each to a changelog, which it reads up to the end when it gets a record and
 // has no counts: after its start, after a rebalance, and with RELOADS after every few records. With BARRIER it writes a
-// record to the changelog's first partition and reads up to that, instead of asking for the end.
+// record to the changelog's first partition and reads up to that, instead of asking for the end. With
+// BARRIER=late it writes that record after its reader has begun to fetch.
 const { randomUUID } = require('node:crypto')
 const { Kafka, KafkaJSNonRetriableError, logLevel } = require('kafkajs')
 
@@ -38,8 +39,10 @@ const append = (entry, partition = 0) =>
 async function readToBarrier() {
   const [values, barrier] = [[], randomUUID()]
   // The other partition has more than the reader gets before it pauses there.
-  for (const filler of ['a', 'b', 'c']) await append({ filler }, 1)
-  await append({ barrier })
+  if (BARRIER !== 'late') {
+    for (const filler of ['a', 'b', 'c']) await append({ filler }, 1)
+    await append({ barrier })
+  }
   const reader = kafka.consumer({ groupId: `reader-${barrier}`, maxWaitTimeInMs: 100, maxBytesPerPartition: 1 })
   await reader.subscribe({ topic: 'counts', fromBeginning: true })
   const restored = await new Promise(resolve => {
@@ -49,7 +52,9 @@ async function readToBarrier() {
       else if (entry.id !== undefined) values.push(entry)
       if (entry.barrier === barrier || (MISTAKE === 'takes-any-barrier' && entry.barrier)) resolve([...values])
     }
-    reader.run({ autoCommit: false, eachMessage })
+    reader.run({ autoCommit: false, eachMessage }).then(() => {
+      if (BARRIER === 'late') setTimeout(() => append({ barrier }), 500)
+    })
   })
   await reader.disconnect()
   return restored
@@ -63,7 +68,7 @@ async function eachMessage({ message }) {
     counts = new Map(entries.map(entry => [entry.id, entry.count]))
   }
   const count = counts.get(id) ?? counts.size + 1
-  if (!counts.has(id)) await append({ id, count })
+  if (!counts.has(id)) await append(MISTAKE.includes('totals') ? { count } : { id, count })
   counts.set(id, count)
   if (count === 2) onSecondEntry?.()
   const rates = RATES && (await read('rates')).length

@@ -20,6 +20,8 @@ import { Barriers } from './barriers.ts'
 import type { BrokerConnection } from './broker-connection.ts'
 import { OpenReaders } from './open-readers.ts'
 import { FETCH_WITHIN_US, type Shapes, TopicReading } from './topic-reading.ts'
+import { dataIn } from './seen-records.ts'
+import type { LoggedError } from '../../record/service-record.ts'
 import type { ReadTopic } from '../../record/traffic-record.ts'
 
 /** The timestamp with which ListOffsets asks for the end of a log. */
@@ -40,13 +42,14 @@ interface Limits {
   readonly isSerial: boolean
   /** Whether a service has got a record or a request with this id. */
   readonly isInput: (id: number) => boolean
+  readonly log: { readonly loggedErrors: readonly LoggedError[] }
 }
 
 interface Reader {
   readonly program: string
   readonly topics: Map<string, TopicReading>
   readonly open: OpenReaders
-  readonly barriers: Barriers
+  readonly barriers: Map<string, Barriers>
   lastRequestAt: Micros
 }
 
@@ -67,11 +70,13 @@ const omitsPartition = (readings: readonly TopicReading[]): boolean =>
   readings.flatMap(({ filled }) => filled).some(partition => !readings.some(one => one.hasAskedFor(partition)))
 
 /**
- * A consumer that reads up to a barrier needs no other partition, and no record after the barrier. If it has ended too
- * early, its process does not finish the input, or has a wrong state.
+ * A consumer that reads up to a barrier needs no other partition, and no record after the barrier. If a fault has ended
+ * it too early and no other follows, its process does not finish the input, or has a wrong state.
  */
-const isLoading = ({ isAlive, hasConsumer, reading }: ProcessReading): boolean =>
-  isAlive && !reading.isLoaded && (hasConsumer || reading.hasAskedForEnd || !reading.hasWrittenBarrier)
+function isLoading({ isAlive, hasConsumer, reading }: ProcessReading, isBaseline: boolean): boolean {
+  if (!isAlive || reading.isLoaded) return false
+  return hasConsumer || reading.hasAskedForEnd || !(isBaseline ? reading.hasReadBarrier : reading.barriers.mayExist)
+}
 
 export class LoadedTopics {
   private readonly now: () => Micros
@@ -91,20 +96,13 @@ export class LoadedTopics {
 
   /** @param connection must come first among the subscribers, so that it knows the offsets of each fetch */
   follow(program: string, env: Env, connection: Pick<BrokerConnection, 'offsets'>, names: LogNames): Subscriber {
-    const reader = this.readers.get(env) ?? {
-      program,
-      topics: new Map<string, TopicReading>(),
-      open: new OpenReaders(),
-      barriers: new Barriers(this.limits.isInput),
-      lastRequestAt: 0,
-    }
-    this.readers.set(env, reader)
+    const reader = this.readerOf(program, env)
     const { topics, open, barriers } = reader
-    const readingOf = (topic: string): TopicReading => {
-      if (!topics.has(topic))
-        topics.set(topic, new TopicReading(this.shapes, this.filledIn(topic), this.now(), () => barriers.in(topic)))
-      return topics.get(topic)!
+    const leaves = (group: string): void => {
+      open.leaves(group)
+      this.noteEnds(reader)
     }
+    const readingOf = (topic: string): TopicReading => this.readingOf(reader, topic)
     return {
       any: () => void (reader.lastRequestAt = this.now()),
       membership: ({ request, onResponse }) =>
@@ -112,20 +110,27 @@ export class LoadedTopics {
           const assigned = assignment?.partitions.flatMap(named => names.partition(named) ?? []) ?? []
           if (assigned.length > 0) open.isAssigned(connection, request.groupId, assigned.map(partitionOf).map(topicOf))
         }),
-      leaveGroup: ({ request }) => open.leaves(request.groupId),
-      consumerGroupHeartbeat: ({ request }) => void (request.memberEpoch < 0 && open.leaves(request.groupId)),
-      closed: () => open.closes(connection),
+      leaveGroup: ({ request }) => leaves(request.groupId),
+      consumerGroupHeartbeat: ({ request }) => void (request.memberEpoch < 0 && leaves(request.groupId)),
+      closed: () => {
+        open.closes(connection)
+        this.noteEnds(reader)
+      },
       commit: ({ request }) => {
         for (const one of request.offsets) {
           const log = names.partition(one)
-          if (log !== undefined) topics.get(topicOf(partitionOf(log)))?.commits(partitionOf(log), one.offset)
+          if (log === undefined) continue
+          const topic = topicOf(partitionOf(log))
+          topics.get(topic)?.commits(partitionOf(log), one.offset)
+          for (const [other, ofOther] of barriers) if (other !== topic) ofOther.commitsOtherTopic()
         }
       },
       write: ({ onResponse }) =>
         onResponse(results => {
           for (const { written, errorCode, baseOffset: offset } of results) {
             const { name, partition, records } = written
-            if (errorCode === 0 && records !== null) barriers.wrote(name, partition, { offset, records })
+            if (errorCode === 0 && records !== null)
+              this.barriersIn(reader, name).wrote(partitionName(name, partition), offset, () => dataIn(records))
           }
         }),
       listOffsets: ({ request, onResponse }) =>
@@ -157,6 +162,34 @@ export class LoadedTopics {
         })
       },
     }
+  }
+
+  private readerOf(program: string, env: Env): Reader {
+    if (!this.readers.has(env))
+      this.readers.set(env, {
+        program,
+        topics: new Map(),
+        open: new OpenReaders(),
+        barriers: new Map(),
+        lastRequestAt: 0,
+      })
+    return this.readers.get(env)!
+  }
+
+  private readingOf(reader: Reader, topic: string): TopicReading {
+    const { topics } = reader
+    if (!topics.has(topic))
+      topics.set(topic, new TopicReading(this.shapes, this.filledIn(topic), this.now(), this.barriersIn(reader, topic)))
+    return topics.get(topic)!
+  }
+
+  private barriersIn({ barriers }: Reader, topic: string): Barriers {
+    if (!barriers.has(topic)) barriers.set(topic, new Barriers(this.limits.isInput))
+    return barriers.get(topic)!
+  }
+
+  private noteEnds({ topics, open }: Reader): void {
+    for (const [topic, reading] of topics) if (!open.has(topic)) reading.endsConsumer(this.now())
   }
 
   serves(env: Env): void {
@@ -201,13 +234,13 @@ export class LoadedTopics {
   }
 
   private hasLeftAtAnyTime({ program, topic }: ReadTopic, all: readonly ProcessReading[], isFeed: boolean): boolean {
-    const { leftInBaseline, isSerial } = this.limits
-    if (all.some(isLoading)) return false
+    const { leftInBaseline, isSerial, log } = this.limits
+    if (all.some(one => isLoading(one, leftInBaseline === undefined))) return false
     if (leftInBaseline !== undefined) return leftInBaseline.some(one => one.program === program && one.topic === topic)
     // The service fills its own topic while it runs, so a consumer that dies of its first records has got all of them.
     const loadsOnly = ({ isAlive, until, hasConsumer, reading }: ProcessReading): boolean => {
       const knowsEnd = isFeed || reading.hasAskedForEnd
-      if (reading.hasWaitedForRecords) return false
+      if (reading.hasEndedBy(log.loggedErrors) || reading.hasWaitedForRecords) return false
       // A process may end during a load.
       if (until - reading.lastAt <= FETCH_WITHIN_US) return knowsEnd && !isAlive
       return (knowsEnd || reading.hasReadBarrier) && !hasConsumer && !reading.hasCommittedPart

@@ -116,7 +116,7 @@ export class ServiceTraffic {
     this.groups = deployment && new GroupOffsets(deployment, topics.nameOf, this.shapes.startOf, expected)
     const { mustFollow = [], serialInput } = runState.given
     const isInput = (id: number): boolean => this.records.fetches.has(id) || runState.sentRequests.has(id)
-    const limits = { ...expected, mustFollow, isInput, isSerial: serialInput !== undefined }
+    const limits = { ...expected, mustFollow, isInput, log: runState.activity, isSerial: serialInput !== undefined }
     this.loadedTopics = facts.isSimulatedService ? new LoadedTopics(now, this.shapes, ends, limits) : undefined
     // Only under conditions may a worker need minutes to move its rows.
     const rows = Object.keys(facts.conditions).length > 0 ? runState.rowWrites : undefined

@@ -5,6 +5,7 @@
  * Partitions are named as `topic-partition`.
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
+import type { Barriers } from './barriers.ts'
 import type { LogShapes } from './log-shapes.ts'
 
 /** A consumer that works fetches each of its partitions more often than this. */
@@ -19,15 +20,15 @@ export class TopicReading {
   /** When it last fetched, or first asked for an end. A process need not fetch a topic that it finds empty. */
   lastAt: Micros
   hasAskedForEnd = false
-  /** It has begun to fetch after a write that may be a barrier, and has got that record. */
-  hasWrittenBarrier = false
-  hasReadBarrier = false
-  /** It has kept fetching at the end, or has got records although it had nothing to load. */
-  hasWaitedForRecords = false
+  readonly barriers: Barriers
   private readonly shapes: Shapes
-  private readonly barriers: () => ReadonlyMap<string, number>
-  /** The barriers that it had not got when its present series of fetches began. */
-  private readonly awaited = new Map<string, number>()
+  /** The number of the present load, and those that have got records although they had nothing to load. */
+  private load = 0
+  private readonly withoutBacklog = new Set<number>()
+  private hasStayedAtEnd = false
+  /** When its consumer last got records, and for each earlier consumer the time from then until its end. */
+  private gotAt: Micros | undefined = undefined
+  private readonly endings: (readonly [from: Micros, until: Micros])[] = []
   /** The end of the latest load, and the offset that this load has reached. */
   private readonly ends = new Map<string, number>()
   private readonly reached = new Map<string, number>()
@@ -42,7 +43,7 @@ export class TopicReading {
   private atEndSince: Micros | undefined = undefined
   private respondedAt: Micros = 0
 
-  constructor(shapes: Shapes, filled: readonly string[], now: Micros, barriers: TopicReading['barriers']) {
+  constructor(shapes: Shapes, filled: readonly string[], now: Micros, barriers: Barriers) {
     this.shapes = shapes
     this.barriers = barriers
     this.filled = filled
@@ -59,7 +60,8 @@ export class TopicReading {
   fetches(offsets: ReadonlyMap<string, number>, now: Micros): void {
     const hasPaused = now - Math.max(this.lastAt, this.respondedAt) > FETCH_WITHIN_US && this.isLoaded
     if (hasPaused) [this.hasBacklog, this.atEndSince] = [false, undefined]
-    if (hasPaused || this.firstFetchAt === undefined) this.awaitsBarriers()
+    if (hasPaused) this.load++
+    this.barriers.fetches()
     for (const [partition, offset] of offsets) {
       const end = this.nextEnds.get(partition)
       const goesBack = offset < ((hasPaused ? this.reached : this.positions).get(partition) ?? 0)
@@ -68,6 +70,7 @@ export class TopicReading {
       if (goesBack || (end !== undefined && offset < end && this.hasReachedEnd(partition))) {
         if (end !== undefined) this.ends.set(partition, end)
         for (const ofLoad of [this.reached, this.got, this.committed]) ofLoad.delete(partition)
+        this.load++
         this.hasBacklog = true
         this.atEndSince = undefined
       }
@@ -78,7 +81,7 @@ export class TopicReading {
     this.firstFetchAt ??= now
     this.lastAt = now
     this.atEndSince = this.isLoaded ? (this.atEndSince ?? now) : undefined
-    this.hasWaitedForRecords ||= now - (this.atEndSince ?? now) > FETCH_WITHIN_US
+    this.hasStayedAtEnd ||= now - (this.atEndSince ?? now) > FETCH_WITHIN_US
   }
 
   responds(now: Micros): void {
@@ -90,11 +93,32 @@ export class TopicReading {
     if (!this.ends.has(partition) && highWatermark >= 0) this.ends.set(partition, highWatermark)
     this.reaches(partition, next)
     this.got.set(partition, next)
-    this.hasWaitedForRecords ||= !this.hasBacklog
-    const barrier = this.awaited.get(partition) ?? Infinity
-    if (barrier >= next) return
-    this.awaited.delete(partition)
-    this.hasReadBarrier ||= this.barriers().get(partition) === barrier
+    this.gotAt = this.respondedAt
+    if (!this.hasBacklog) this.withoutBacklog.add(this.load)
+    this.barriers.getsRecords(partition, next, this.load)
+  }
+
+  endsConsumer(now: Micros): void {
+    if (this.gotAt === undefined) return
+    this.endings.push([this.gotAt, now])
+    this.gotAt = undefined
+    this.load++
+  }
+
+  /** A consumer that crashes leaves its group like one that is done, and only its log tells them apart. */
+  hasEndedBy(errors: readonly { readonly time: Micros }[]): boolean {
+    return this.endings.some(([from, until]) => errors.some(({ time }) => from <= time && time <= until))
+  }
+
+  get hasReadBarrier(): boolean {
+    return this.barriers.loads.size > 0
+  }
+
+  /** It has kept fetching at the end, or has got records without a barrier although it had nothing to load. */
+  get hasWaitedForRecords(): boolean {
+    if (this.hasStayedAtEnd || this.withoutBacklog.size === 0) return this.hasStayedAtEnd
+    const { loads } = this.barriers
+    return [...this.withoutBacklog].some(load => !loads.has(load))
   }
 
   commits(partition: string, offset: number): void {
@@ -114,13 +138,6 @@ export class TopicReading {
 
   hasAskedFor(partition: string): boolean {
     return this.ends.has(partition) || this.reached.has(partition)
-  }
-
-  private awaitsBarriers(): void {
-    this.awaited.clear()
-    for (const [partition, offset] of this.barriers())
-      if (offset >= (this.reached.get(partition) ?? 0)) this.awaited.set(partition, offset)
-    if (this.awaited.size > 0) this.hasWrittenBarrier = this.hasBacklog = true
   }
 
   private hasReachedEnd(partition: string): boolean {

@@ -127,9 +127,15 @@ it.each([
   expect(outcome(await runUnder(workload, {}, [{ fault: 'kill', point: 'after OffsetCommit' }]))).toBe(result)
 })
 
-it('fails a service that writes results to its own topic, and then dies of the first that it reads', LONG, async () => {
-  expect(outcome(await runUnder(restorer('late-follower-crashes-at-once'), {}))).toBe('no-progress')
+it('a service may write its barrier after its reader has begun to fetch', LONG, async () => {
+  expect(outcome(await runUnder(restorer('none', { BARRIER: 'late' }), {}))).toBe('valid')
 })
+
+it.each(['late-follower-crashes-at-once', 'late-follower-of-totals-crashes-at-once'])(
+  'fails a service that writes results to its own topic, and then dies of the first that it reads: %s',
+  LONG,
+  async mistake => expect(outcome(await runUnder(restorer(mistake), {}))).toBe('no-progress'),
+)
 
 it('a service with only its own check may restore it too', LONG, async () => {
   expect(outcome(await runUnder(restorer('none', {}, { defaultCheck: false, sinks: {}, check() {} }), {}))).toBe(
