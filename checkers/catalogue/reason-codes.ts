@@ -124,7 +124,8 @@ export const REASON_CODES = {
   'sink-role-needed': [
     'The verdict depends on the role of a sink: [a topic without a ' +
       'role](../reference/passing.md#topics-without-a-role) got records, an [intermediate ' +
-      'topic](../reference/passing.md#intermediate-topics) lacks one, or a Redis key or file differs.',
+      'topic](../reference/passing.md#intermediate-topics) lacks one, a sink may hold rejected input, or a ' +
+      'Redis key or file differs.',
     'Add the printed entry to `sinks`. For retries or alerts, use the role `bookkeeping`: a missing result is ' +
       'then a failure.',
   ],

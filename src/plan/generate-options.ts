@@ -8,7 +8,7 @@ import type { PinnedClientConfig } from '../config/workload.ts'
 import { CLUSTER_FAMILIES, FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
 import { type Experiment, experimentText } from './sweep/experiment.ts'
 import { type ExperimentFault, isClientFault, WORKLOAD_FAULTS } from './sweep/fault-catalogue.ts'
-import { type HasKind, hasUserCode, isService } from '../config/workload-kind.ts'
+import { type HasKind, hasOperations, hasUserCode, isService } from '../config/workload-kind.ts'
 
 /** How many faults a plan has. */
 export const FAULT_RATES = ['low', 'normal', 'high'] as const
@@ -240,10 +240,10 @@ export function checkFamilies(
 ): void {
   const { name } = workload
   const onlyOfClients = families.length === 0 && experiments.length > 0 && experiments.every(isClientFault)
-  if (isService(workload) && workload.kind !== 'module' && onlyOfClients && scenario === undefined)
+  if (isService(workload) && !hasOperations(workload) && onlyOfClients && scenario === undefined)
     throw new TrialError(
       'config',
-      `the sweep of service '${name}' has no ${experiments.join(' or ')}, because it has no \`generator\``,
+      `the sweep of service '${name}' has no ${experiments.join(' or ')}, because it is no \`entry\` with an \`api\` or a \`generator\``,
       `name the request in a scenario, such as '${experiments[0]} after OffsetCommit'`,
     )
   if (isService(workload)) return
