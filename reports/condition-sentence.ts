@@ -7,21 +7,39 @@ import { conditionEntries } from '../src/config/conditions.ts'
 import { describeVariant, variantOffLine } from '../src/config/variants.ts'
 import { describeConditions } from '../src/plan/conditions/describe-conditions.ts'
 import type { Plan } from '../src/plan/plan.ts'
-import type { FailureConditions } from './report-model.ts'
+import type { FailureConditions, RiskSection } from './report-model.ts'
 
-/** @param areNeeded whether the failure was gone in a run without each of them */
-export function failureConditions(plan: Plan, areNeeded = false): { readonly when?: FailureConditions } {
-  const { conditions = {}, variant, served } = plan
-  const entries = conditionEntries(conditions)
+function clausesOf({ conditions = {}, variant, served, skewedHosts }: Plan): string[] {
   // A test of a client library has no migrations and no service definition, and reports its conditions elsewhere.
-  const isOfLibrary = served !== undefined && served.migratedAtMs === undefined
-  if (isOfLibrary || (entries.length === 0 && variant === undefined)) return {}
-  const clauses = entries.map(([name, value]) =>
-    name === 'clockSkew' && plan.skewedHosts?.length === 0
+  if (served !== undefined && served.migratedAtMs === undefined) return []
+  const clauses = conditionEntries(conditions).map(([name, value]) =>
+    name === 'clockSkew' && skewedHosts?.length === 0
       ? 'a deploy replaces the instances, even with equal clocks'
       : describeConditions({ [name]: value }),
   )
-  const when = listed([...(variant === undefined ? [] : [describeVariant(variant)]), ...clauses])
+  return [...(variant === undefined ? [] : [describeVariant(variant)]), ...clauses]
+}
+
+/** More faults than this are counted, and the report lists them. */
+const MAX_TOLD_FAULTS = 2
+
+/** @param faults the faults that fired in the run of the plan, in words */
+export function riskSection(plan: Plan, faults: readonly string[], require: string): RiskSection {
+  const when = listed(clausesOf(plan))
+  const like =
+    faults.length > MAX_TOLD_FAULTS
+      ? `after faults like the ${faults.length} of this run`
+      : `after ${faults.length === 1 ? 'a fault' : 'faults'} like this: ${faults.join('; ')}`
+  const parts = [when && `when ${when}`, faults.length === 0 ? 'even without a fault' : like]
+  return { text: `In production, it can happen ${parts.filter(Boolean).join(', ')}.`, require }
+}
+
+/** @param areNeeded whether the failure was gone in a run without each of them */
+export function failureConditions(plan: Plan, areNeeded = false): { readonly when?: FailureConditions } {
+  const { conditions = {}, variant } = plan
+  const entries = conditionEntries(conditions)
+  const when = listed(clausesOf(plan))
+  if (when === '') return {}
   const off = [
     ...(variant === undefined ? [] : [variantOffLine(variant)]),
     ...(entries.length === 0 ? [] : [`conditions: { ${entries.map(([name]) => `${name}: false`).join(', ')} }`]),

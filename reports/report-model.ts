@@ -68,6 +68,16 @@ export interface RiskSection {
   readonly require: string
 }
 
+/** What the report of a risk says, with the user's labels for hosts. */
+export interface RiskReport {
+  /** The path of its HTML page. */
+  readonly report: string | null
+  readonly story?: readonly string[]
+  readonly causes?: readonly Cause[]
+  /** A sentence that says what would have to happen in production. */
+  readonly inProduction?: string
+}
+
 /** Section 1 of the report: the verdict in six parts. */
 export interface VerdictSection {
   readonly badge: 'SAFETY' | 'LIVENESS' | 'UNKNOWN' | 'VALID'

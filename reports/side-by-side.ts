@@ -5,7 +5,7 @@
 import { shownWithin } from './trace/words/phrases.ts'
 import type { RunColumns, SideBySide } from './report-model.ts'
 import { attemptText } from './story/service/attempts.ts'
-import { resultOf } from './story/service/compare-runs.ts'
+import { resultOf, type RunComparison } from './story/service/compare-runs.ts'
 import type { FirstDifference } from './story/service/first-difference.ts'
 import type { ServiceAttempt } from './story/service/attempt-log.ts'
 
@@ -13,7 +13,9 @@ const MAX_COLUMNS = 4
 const MAX_ROWS = 40
 const LONGEST = 300
 
-export function sideBySide(difference: FirstDifference, nameOf: (host: string) => string): SideBySide {
+type NameOf = (host: string) => string
+
+export function sideBySide(difference: FirstDifference, nameOf: NameOf): SideBySide {
   const { comparison, input, write, counterpart, reason, overwritten } = difference
   const others = [reason?.racingWrite?.own ?? reason?.racingWrite?.reference, overwritten].flatMap(
     one => one?.deliveries[0]?.input.id ?? [],
@@ -24,11 +26,45 @@ export function sideBySide(difference: FirstDifference, nameOf: (host: string) =
     write,
     difference.kind === 'changed' ? counterpart : undefined,
   ])
-  const [failing, reference] = [false, true].map(isReference => {
-    const works = new Set([input.id, ...others].flatMap(id => comparison.attemptsFor(id, { isReference })))
-    return columnsOf([...works], marked, host => (isReference ? '' : `${nameOf(host)}, `))
-  })
-  return { failing: failing!, reference: reference! }
+  return tables(comparison, [input.id, ...others], marked, nameOf)
+}
+
+/**
+ * For records of which no write is known to differ, as when the service never learned the outcome of one. It marks the
+ * first attempt that has not ended as in the reference run.
+ */
+export function recordsSideBySide(
+  comparison: RunComparison,
+  ids: readonly string[],
+  nameOf: NameOf,
+): SideBySide | undefined {
+  const [own, reference] = bothRuns(comparison, ids)
+  if (own.length + reference.length === 0) return undefined
+  const endsAlike = (one: ServiceAttempt, other: ServiceAttempt | undefined): boolean =>
+    one.signature === other?.signature && one.effect === other.effect && one.error === other.error
+  const first = own.findIndex((one, at) => !endsAlike(one, reference[at]))
+  const at = first < 0 ? own.length : first
+  return tables(comparison, ids, new Set([own[at], reference[at]]), nameOf)
+}
+
+function bothRuns(comparison: RunComparison, ids: readonly string[]): readonly [ServiceAttempt[], ServiceAttempt[]] {
+  const attempts = (isReference: boolean) => [
+    ...new Set(ids.flatMap(id => comparison.attemptsFor(id, { isReference }))),
+  ]
+  return [attempts(false), attempts(true)]
+}
+
+function tables(
+  comparison: RunComparison,
+  ids: readonly string[],
+  marked: ReadonlySet<ServiceAttempt | undefined>,
+  nameOf: NameOf,
+): SideBySide {
+  const [own, reference] = bothRuns(comparison, ids)
+  return {
+    failing: columnsOf(own, marked, host => `${nameOf(host)}, `),
+    reference: columnsOf(reference, marked, () => ''),
+  }
 }
 
 function columnsOf(

@@ -42,7 +42,11 @@ const LONGEST = 100
 export const shown = (value: Json | undefined): string => shownWithin(JSON.stringify(masked(value ?? null)), LONGEST)
 
 /** Returns a name such as `add 1`. A read of a key has null instead of its result. */
-export function nameOfOperation({ invoked: { f, value } }: SuiteOperation): string {
+export function nameOfOperation({
+  invoked: { f, value },
+}: {
+  invoked: Pick<SuiteOperation['invoked'], 'f' | 'value'>
+}): string {
   const given = Array.isArray(value) && value.length === 2 && value[1] === null ? (value[0] as Json) : value
   return shownWithin(given === null ? f : `${f} ${valueText(masked(given))}`, LONGEST)
 }

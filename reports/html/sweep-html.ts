@@ -2,11 +2,15 @@
  * Renders the table of a sweep, which has the result of each fault at each injection point, for a campaign's report.
  */
 import { FAULT_CATALOGUE } from '../../src/plan/sweep/fault-catalogue.ts'
-import type { SweepCell, SweepTable } from '../../src/plan/sweep/sweep-table.ts'
+import { nameOfFault, type SweepCell, type SweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { sentence } from '../page/page-text.ts'
 import { escapeHtml } from './escape.ts'
 
-const CLASSES: Partial<Record<SweepCell['outcome'], string>> = { passed: 'pill ok', failed: 'pill bad' }
+const CLASSES: Partial<Record<SweepCell['outcome'], string>> = {
+  passed: 'pill ok',
+  risk: 'pill warn',
+  failed: 'pill bad',
+}
 
 const MEANINGS = new Map(Object.entries(FAULT_CATALOGUE).map(([name, { meaning }]) => [name, meaning]))
 
@@ -14,15 +18,22 @@ const MEANINGS = new Map(Object.entries(FAULT_CATALOGUE).map(([name, { meaning }
 export function sweepHtml({ title, faults, rows, notes }: SweepTable, linkTo: (report: string) => string): string {
   const cellHtml = (cell: SweepCell | undefined): string => {
     if (cell === undefined) return '<td></td>'
-    const { outcome, anomaly = outcome, report } = cell
-    const text = `<span class="${CLASSES[outcome] ?? 'dim'}">${escapeHtml(anomaly)}</span>`
-    return `<td>${report === undefined ? text : `<a href="${escapeHtml(linkTo(report))}">${text}</a>`}</td>`
+    const { outcome, anomaly = outcome, report, isSimilar } = cell
+    const words = outcome === 'risk' ? `risk: ${anomaly}` : anomaly
+    const text = `<span class="${CLASSES[outcome] ?? 'dim'}">${escapeHtml(words)}</span>`
+    if (report === undefined) return `<td>${text}</td>`
+    const href = escapeHtml(linkTo(report))
+    return isSimilar
+      ? `<td>${text}<br><a href="${href}">similar failure</a></td>`
+      : `<td><a href="${href}">${text}</a></td>`
   }
-  const head = ['injection point', ...faults].map(name => `<th scope="col">${escapeHtml(name)}</th>`)
+  const head = ['injection point', ...faults.map(nameOfFault)].map(name => `<th scope="col">${escapeHtml(name)}</th>`)
   const body = rows.map(
     ({ point, cells }) => `<tr><th scope="row">${escapeHtml(point)}</th>${cells.map(cellHtml).join('')}</tr>`,
   )
-  const legend = faults.flatMap(name => (MEANINGS.has(name) ? `<b>${name}:</b> ${MEANINGS.get(name)}.` : []))
+  const legend = faults.flatMap(name =>
+    MEANINGS.has(name) ? `<b>${nameOfFault(name)}:</b> ${MEANINGS.get(name)}.` : [],
+  )
   return [
     `<section class="block"><h2>${escapeHtml(title)}</h2>`,
     `<div class="sweep" role="region" aria-label="${escapeHtml(title)}" tabindex="0"><table class="plain">`,

@@ -1,13 +1,13 @@
-/** Translates the record values in a history into the ids that the user's service sees. */
+/** Translates the record values in a history into the names that the story has for them. */
 import type { Json, Operation } from '../../src/history/operation.ts'
 import type { UserPart } from './page-data.ts'
 
-/** Adds `firstId` to each record value of a send or poll, which gives the id that the service sees. */
-export function withRecordIds(operation: Operation, firstId: number): Operation {
+/** Replaces each record value of a send or poll, which is the id of an operation in the plan. */
+export function withRecordNames(operation: Operation, nameOf: (id: number) => Json): Operation {
   if ((operation.f !== 'send' && operation.f !== 'poll') || !Array.isArray(operation.value)) return operation
   // A record is represented as either `id` or `[offset, id]`.
   const moved = (record: Json): Json =>
-    typeof record === 'number' ? firstId + record : Array.isArray(record) ? [record[0], moved(record[1])] : record
+    typeof record === 'number' ? nameOf(record) : Array.isArray(record) ? [record[0], moved(record[1])] : record
   const value = (operation.value as readonly (readonly Json[])[]).map(([f, place, record]): Json => {
     if (f === 'send') return [f, place!, moved(record!)]
     const polled = Object.entries((place ?? {}) as Readonly<Record<string, readonly Json[]>>)

@@ -1,5 +1,6 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
 import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
+import type { RiskReport } from '../../reports/report-model.ts'
 import type { Sweep } from '../plan/sweep/sweep.ts'
 import { asFlag, type NameSetting, namingOf } from './setting-names.ts'
 import type { CampaignTotals } from './subjects/totals.ts'
@@ -34,6 +35,8 @@ export interface CampaignOutcome {
   readonly clusterBugs: readonly DistinctFailure[]
   /** The sweeps of services; absent: there is none. */
   readonly passes?: readonly (Sweep & { readonly workload: string })[]
+  /** The reports that were written for risks after the last trial, by `riskKey`. */
+  readonly riskReports?: { readonly [key: string]: RiskReport }
   readonly unknownTrials: readonly UnknownTrial[]
   readonly known: readonly KnownIssueFinding[]
   /** Findings of folded trials (folded-trials.ts), which `known` does not list, by their fix. */

@@ -31,7 +31,7 @@ import { hasSweep } from './subjects/simulation/sweep-trials.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { SubjectResult } from './subjects/core/subject.ts'
 import { checkedProperties, hasRunOwnCheck } from './checked-properties.ts'
-import { withUnknownReports } from './unknown-reports.ts'
+import { finalReports } from './reports/final-reports.ts'
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
 import { turnsFor } from '../plan/sweep/sweep-turns.ts'
@@ -218,7 +218,7 @@ export class CampaignRecord {
     tally.addNotRun(this.required.missing(subjects.some(one => one.ended === 'time' && !commands.includes(one.name))))
     return {
       ...result,
-      ...(!isInterrupted && { unknownTrials: await withUnknownReports(result, request, this.output) }),
+      ...(!isInterrupted && (await finalReports(result, request, this.output))),
       properties: Object.fromEntries(this.properties),
       withOwnCheck: [...this.withOwnCheck],
       withoutTrial: ended === 'time' ? [] : untried,

@@ -1,16 +1,18 @@
 /** The risks that a campaign has found and the stated bounds that it has not reached, in words. */
 import { unlessSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { clocksText } from '../../reports/clock-sentence.ts'
+import type { RiskReport } from '../../reports/report-model.ts'
 import { count } from '../base/text/words.ts'
-import { describeVariant, statedUpdatesLine } from '../config/variants.ts'
+import type { ConditionName } from '../config/conditions.ts'
+import { describeVariant } from '../config/variants.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
-import { conditionLines } from '../plan/conditions/unstated.ts'
+import { requiredLine } from '../plan/conditions/unstated.ts'
 import type { Risk } from '../plan/conditions/condition-results.ts'
 import { unreachedBounds } from '../plan/conditions/condition-totals.ts'
 import type { CampaignOutcome, DistinctFailure } from './campaign-outcome.ts'
 import { type DamageRisk, limitFor } from '../trial/users/damage-risks.ts'
 
-export interface CampaignRisk extends Risk, Partial<Pick<DamageRisk, 'limit' | 'amount'>> {
+export interface CampaignRisk extends Risk, RiskReport, Partial<Pick<DamageRisk, 'limit' | 'amount'>> {
   readonly workload: string
   /** Such as `never-handled when calls take 120 ms and 300 records wait`. */
   readonly text: string
@@ -34,11 +36,22 @@ function addsConditions(risk: Risk, other: Risk): boolean {
   return isAlike && hasCause && fewer.length < own.length && fewer.every(name => own.includes(name))
 }
 
-/** Whether a probe tries the condition that makes this damage a failure. */
-const isOfCondition = ({ limit, cause, ordered }: DamageRisk): boolean =>
+/** The condition that makes this damage a failure, if a probe tries one. */
+export const conditionOf = ({ limit, cause, ordered }: DamageRisk): ConditionName | undefined =>
   limit === 'overtakingSteps' || (limit === 'ordered' && cause === undefined && ordered === undefined)
+    ? limit
+    : undefined
 
-export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly CampaignRisk[] =>
+/** One run may show several risks. */
+export const riskKey = (risk: DamageRisk | CampaignRisk): string =>
+  `${risk.command} ${risk.limit === undefined ? risk.anomaly : `${risk.limit} ${risk.amount}`}`
+
+type Found = Pick<CampaignOutcome, 'workloads' | 'failures' | 'riskReports'>
+
+export const risksOf = (outcome: Found): readonly CampaignRisk[] =>
+  foundRisks(outcome).map(risk => ({ ...risk, ...outcome.riskReports?.[riskKey(risk)] }))
+
+const foundRisks = ({ workloads, failures }: Found): readonly CampaignRisk[] =>
   Object.entries(workloads).flatMap(([workload, { conditions, damage = [] }]) => [
     ...(conditions?.risks ?? [])
       .filter(risk => !failures.some(one => one.workload === workload && repeats(risk, one)))
@@ -47,15 +60,15 @@ export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly Camp
         workload,
         ...risk,
         text: textOf(risk),
-        require: risk.require ?? boundsFor(risk),
+        require: requiredLine(risk),
       })),
-    // A probe that has found the same risk also has a report.
+    // A probe that has found the same risk has also searched for its smallest conditions.
     ...damage
-      .filter(risk => !(isOfCondition(risk) && conditions?.risks.some(one => risk.limit in one.conditions)))
+      .filter(risk => !(conditionOf(risk) && conditions?.risks.some(one => risk.limit in one.conditions)))
       .map(risk => ({
         workload,
-        ...risk,
         ...OF_DAMAGE,
+        ...risk,
         ...(risk.limit === 'ordered' && { anomaly: 'out-of-order' }),
         ...(risk.limit === 'overtakingSteps' && { anomaly: 'never-handled', cause: 'overtaking-step' }),
         title: `In a valid trial, ${risk.text}.`,
@@ -80,7 +93,7 @@ function otherRunText(risk: CampaignRisk): string {
 }
 
 /** Returns the risks as people get them: one for each mistake, which names the other runs that have shown it. */
-export function distinctRisks(outcome: CampaignOutcome): readonly CampaignRisk[] {
+export function distinctRisks(outcome: Found): readonly CampaignRisk[] {
   const all = risksOf(outcome)
   const groups = new Map<CampaignRisk, CampaignRisk[]>()
   // The risk that explains the most stands for its group. Copies are only a consequence.
@@ -117,10 +130,6 @@ function circumstancesOf({ conditions, variant, faults, wrongClocks, brokenKinds
   const input = [when && `when ${when}`, clocks, kind].filter(Boolean).join(' ')
   const bug = clientBug === undefined ? '' : ` (a known bug of ${clientBug} fired in that run)`
   return [input, faults && `with ${faults}`].filter(Boolean).join(', ') + bug
-}
-
-function boundsFor({ conditions, variant = '' }: Risk): string {
-  return conditionLines(conditions)[0] ?? statedUpdatesLine(variant)
 }
 
 export const riskLines = (outcome: CampaignOutcome): readonly string[] =>

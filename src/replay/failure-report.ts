@@ -10,6 +10,7 @@ import { withStepNumbers } from '../../reports/causes/choose-claims.ts'
 import type { AskControl } from '../../reports/causes/controls.ts'
 import { kafkaCauses } from '../../reports/causes/cluster/kafka-causes.ts'
 import { neededClocks } from '../../reports/clock-sentence.ts'
+import { riskSection } from '../../reports/condition-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { checkerStorySteps } from '../../reports/story/checker-steps.ts'
 import { isUserAnomaly } from '../../reports/story/finding-fields.ts'
@@ -37,7 +38,7 @@ import { withControls } from '../trial/explain/cause-controls.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
 import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
-import { riskFinding } from '../trial/users/damage-risks.ts'
+import { damageIn, limitFor, riskFinding } from '../trial/users/damage-risks.ts'
 import { notesOf, noteTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { userCodeOf } from './user-code.ts'
@@ -62,7 +63,9 @@ export interface ReportRequest {
   /** Called with a failing run before it is explained. */
   readonly onFailure?: ((failed: FailedTrial) => void) | undefined
   /** What the report of a run without a failure is about. */
-  readonly subject?: Finding
+  readonly subject?: Finding | undefined
+  /** The finding is only a risk, and this line of the definition makes it a failure. */
+  readonly require?: string | undefined
   /** The finding of a monitor that has led to this plan; absent: none has. */
   readonly followed?: Finding
   /** Digests that the run must give. */
@@ -86,7 +89,7 @@ export interface ReportRequest {
    */
   readonly home?: Home | undefined
   /** Plan file or run folder from which the plan was read. */
-  readonly file?: string
+  readonly file?: string | undefined
   /** How the trial was generated from its seed. */
   readonly origin?: SeedOrigin | undefined
   /** The writes in the record of the run. `traceRun` collects them. */
@@ -229,7 +232,8 @@ export function describeRun(
   const seen = { ...seenFor(finding, request.control), references: request.references }
   const { plan: applied, timeline, trace, history, inputs, references } = seen
   const result = trace === traceOfTrial ? ofTrial : { ...ofTrial, history }
-  const subject = finding ?? request.subject ?? subjectWithoutFailure(plan, result)
+  const damage = (finding ?? request.subject) || result.verdict !== 'valid' ? undefined : damageIn(result.results)[0]
+  const subject = finding ?? request.subject ?? (damage ? riskFinding(plan.workload, damage) : excused(plan, result))
   const checked = { findings: result.findings, history }
   const userCode = asUserWorkload(workload)?.userCode
   const varied = inVariant(workload, plan.variant)
@@ -269,13 +273,16 @@ export function describeRun(
     executions,
     cutShort,
     needsConditions: request.needsConditions,
-    remaining: asInjected(remaining, plan, result.faults),
+    remaining: asInjected(remaining, { plan, result, userCode }),
     ...(removed && { removed }),
     ...(followed && { followed }),
     reproduce: reproduceSection(request, home, finding),
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
-  const model = withUserCode(withRepetition(withClocks(report, run), request), run)
+  const model = withUserCode(
+    withRepetition(withRisk(withClocks(report, run), plan, damage ? limitFor(damage) : request.require), request),
+    run,
+  )
   return { ...run, model: withMaskSources(model, plan), ...passedOn(request) }
 }
 
@@ -297,6 +304,11 @@ const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRu
   ...model,
   verdict: { ...model.verdict, ...(subject && neededClocks(plan, result, subject.anomaly)) },
 })
+
+const withRisk = (model: ReportModel, plan: Plan, require: string | undefined): ReportModel =>
+  require === undefined
+    ? model
+    : { ...model, verdict: { ...model.verdict, risk: riskSection(plan, model.firedFaults, require) } }
 
 function withMaskSources(model: ReportModel, plan: Plan): ReportModel {
   const { verdict } = model
@@ -370,12 +382,6 @@ function findingOf(request: ReportRequest, result: TrialResult): Finding | undef
   return result.findings.find(isSame) ?? finding
 }
 
-/**
- * A report without a failure tells the story of a service's risk, of a known issue of Kafka, or of an anomaly that the
- * settings of a served cluster allow.
- */
-function subjectWithoutFailure({ workload, served }: Plan, { verdict, results, findings }: TrialResult) {
-  const risk = verdict === 'valid' ? riskFinding(workload, results) : undefined
-  const known = findings.find(({ status }) => status === 'known')
-  return risk ?? known ?? (served === undefined ? undefined : findings[0])
-}
+/** Without a failure or a risk, a report tells of a known issue, or of an anomaly that a served cluster allows. */
+const excused = ({ served }: Plan, { findings }: TrialResult): Finding | undefined =>
+  findings.find(({ status }) => status === 'known') ?? (served === undefined ? undefined : findings[0])

@@ -19,6 +19,7 @@ import type { TrialResult } from '../trial/trial-result.ts'
 import { isWeak, unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
 import { compareRun, type Likeness } from './compare-run.ts'
 import { describeRun, type ReportRequest, type TracedRun, traceRun } from './failure-report.ts'
+import type { ConditionName } from '../config/conditions.ts'
 import type { Home } from './reproduce-lines.ts'
 import { reportedViolation, type Reproduction } from './reproduction.ts'
 import { coded, type UnknownReason, unknownResult, withTrialVerdict } from '../../checkers/verdict.ts'
@@ -66,6 +67,29 @@ export async function replayUnknown(
     asUnknown(run.result, why),
     run.trace,
   )
+}
+
+/**
+ * For the report of a risk.
+ * @param condition is added to the plan, so that the damage of a valid run becomes a violation
+ */
+export async function replayRisk(
+  reproduction: Reproduction,
+  request: ReplayRequest,
+  {
+    condition,
+    ...risk
+  }: Pick<ReportRequest, 'require' | 'subject'> & { readonly condition?: ConditionName | undefined },
+): Promise<TracedRun> {
+  const { plan, workload } = reproduction
+  const stricter = condition && {
+    plan: { ...plan, conditions: { ...plan.conditions, [condition]: 1 } },
+    token: undefined,
+    file: undefined,
+  }
+  const asked = { ...reportRequestOf(reproduction, request), ...risk, ...stricter }
+  // Like every report of a campaign, this one has the name of its token.
+  return { ...withToken(await traceRun(asked, workload), asked, workload), isTokenNew: false }
 }
 
 export async function replayPin(reproduction: Reproduction, request: ReplayRequest): Promise<ReplayedPin> {

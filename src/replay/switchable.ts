@@ -24,8 +24,8 @@ const BEFORE_US = 2_000_000
  * Those that explain most come first: faults of the story, other faults, random events, operations. Of a plan that was
  * not shrunk only the faults near the story, the latest first.
  */
-export function switchables(run: Pick<TracedRun, 'plan' | 'timeline' | 'story' | 'result'>): Switchable[] {
-  const { plan, timeline, story, result } = run
+export function switchables(run: Pick<TracedRun, 'plan' | 'timeline' | 'story' | 'result' | 'userCode'>): Switchable[] {
+  const { plan, timeline, story } = run
   const elements = elementsOf(plan)
   const present = elements.filter(element => isByItself(plan, element) && !FIXED.has(element.kind))
   const isShrunk = plan.choices.mode === 'explicit'
@@ -40,9 +40,7 @@ export function switchables(run: Pick<TracedRun, 'plan' | 'timeline' | 'story' |
     .sort((a, b) => rankOf(a) - rankOf(b))
     .flatMap(element => {
       const planWithout = without(plan, elements, element)
-      return planWithout === undefined
-        ? []
-        : [{ kind: element.kind, text: elementText(plan, element, result.faults), planWithout }]
+      return planWithout === undefined ? [] : [{ kind: element.kind, text: elementText(element, run), planWithout }]
     })
 }
 

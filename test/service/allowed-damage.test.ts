@@ -1,14 +1,17 @@
 /** Tests with a simulated service that allowed damage reaches the user, and that an alert hides no loss. */
+import { readdirSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { defineService, type ServiceOptions } from '../../src/index.ts'
 import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
-import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { emptyFolder, ENTRY, filesIn, removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { runUnder } from './conditions/run-under.ts'
 import { damageIn } from '../../src/trial/users/damage-risks.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
-import { decodeToken } from '../../src/stored/tokens/decode-token.ts'
-import { tracedRun } from '../reports/own-workloads.ts'
+import { experimentToken } from '../../src/stored/tokens/experiment-token.ts'
+import { readReportFile } from '../../src/stored/read-report.ts'
 import { run } from '../reports/planted-mistakes.ts'
 
 afterAll(removeFolders)
@@ -38,11 +41,36 @@ it('good records among the dead letters are a risk with a story, whose token fai
   })
   const amount = sideEffects!.steps!['dead-letter']!
   expect([valid, damage, sideEffects!.unfed]).toMatchObject([1, [{ limit: 'deadLetters', amount }], ['recalls']])
-  const { story } = await tracedRun(decodeToken(damage![0]!.token!).plan, notices('', { sinks }))
-  expect(story.map(({ text }) => text)).toContainEqual(expect.stringContaining('error-log'))
+  const [folder] = readdirSync(out).filter(name => damage![0]!.token!.startsWith(name))
+  const { whatHappened, risk } = readReportFile(join(out, folder!, 'report.json')).verdict
+  expect(whatHappened.map(({ text }) => text)).toContainEqual(expect.stringContaining('error-log'))
+  expect(risk).toEqual({ text: expect.stringContaining('POST /push'), require: 'limits: { deadLetters: 0 }' })
   const workloads = [notices('', { sinks, limits: { deadLetters: amount - 1 } })]
   await expect(replayToken(damage![0]!.token!, { expect: 'valid', workloads, out })).rejects.toThrow('limit-exceeded')
 })
+
+it.skipIf(process.platform === 'win32')(
+  'the dead letters of a real process get the report of a risk too',
+  { ...LONG, timeout: 300_000 },
+  async () => {
+    const folder = emptyFolder()
+    const command = [process.execPath, fileURLToPath(new URL('programs/notices.mjs', import.meta.url))]
+    const sinks = { 'topic error-log': { role: 'dead-letter' } }
+    const fields = { name: 'notices', command, feeds: [{ name: 'notices', partitions: 1 }], sinks, outageMs: 1_000 }
+    writeFileSync(
+      join(folder, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}
+    export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
+    )
+    const token = experimentToken({ workload: 'notices', anomaly: 'valid', instances: 1, experiments: [REFUSED] })
+    const { code, stdout, stderr } = await trial(folder, 'replay', token, '--config', 'trial.config.mjs')
+    expect(code, stdout + stderr).toBe(0)
+    const reports = filesIn(folder).filter(file => file.endsWith('report.json'))
+    expect(reports.map(file => readReportFile(resolve(folder, file)).verdict.risk)).toEqual([
+      { text: expect.stringContaining('503'), require: 'limits: { deadLetters: 0 }' },
+    ])
+  },
+)
 
 it('an alert in a topic that the drain does not read excuses no loss', LONG, async () => {
   expect((await runUnder(notices('alerts'), {}, REFUSED)).verdict).toBe('unknown')

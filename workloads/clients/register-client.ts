@@ -36,10 +36,10 @@ type Outcome =
 const POLL_MS = 100
 const MISMATCH = 'the register has another value'
 
-const isOfRegister = (operation: PlanOperation): operation is RegisterOperation =>
+export const isOfRegister = (operation: PlanOperation): operation is RegisterOperation =>
   operation.f === 'read' || operation.f === 'write' || operation.f === 'cas'
 
-const argumentOf = (command: Command): Json =>
+export const argumentOf = (command: Command): Json =>
   command.f === 'cas' ? [command.expected, command.value] : command.f === 'write' ? command.value : null
 
 /** Other clients of a plan may send plain records to the same topic. */

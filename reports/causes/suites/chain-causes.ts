@@ -14,7 +14,7 @@ import { isHarmSeen } from '../seen-harm.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
 import { readTooEarly, sameRead, staleCopy } from './read-shapes.ts'
 import { acknowledgedButLost, returnedEarly } from './return-shapes.ts'
-import { faultsDuring, type FoundCause } from '../detector.ts'
+import { type DetectorContext, faultsDuring, type FoundCause } from '../detector.ts'
 import {
   beganAfterRecord,
   beginsAtEnd,
@@ -27,7 +27,7 @@ import {
 } from './shapes.ts'
 import type { Shape, Suspicion } from './suspicion.ts'
 
-type Run = RecheckedRun & { readonly control?: AskControl | undefined }
+type Run = RecheckedRun & Partial<Pick<DetectorContext, 'textOf'>> & { readonly control?: AskControl | undefined }
 
 /** Those that need the least inference come first. */
 const SHAPES: readonly Shape[] = [

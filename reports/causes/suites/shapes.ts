@@ -23,6 +23,7 @@ import { hasValues, valuesOf } from '../../chain/values.ts'
 import { commitAfter } from '../../story/service/service-commits.ts'
 import { isDelete, verbOf } from '../../story/service/service-queries.ts'
 import { observedEvents, isSameProcess } from '../../story/observed-events.ts'
+import { handlerLine } from './handler-line.ts'
 import { lockOf } from './lost-lock.ts'
 import { about, clientOf, decidingWrites, directWrites, isOk, lineOf, type Shape, type Suspicion } from './suspicion.ts'
 
@@ -56,7 +57,7 @@ export const storedTwice: Shape = ({ writers, value }, run) =>
       const { source, ...found } = about('retried-write', text, trail, call, second.send && RETRIED_SEND_FIX)
       // The fix for a record belongs in its consumer, and not at its send.
       const handler = trail.links.find(({ write }) => write?.effect === second)?.effect.event.source ?? undefined
-      const line = second.send === undefined ? source : handler
+      const line = second.send === undefined ? source : handler && handlerLine(handler, run.textOf)
       const cause = line === undefined ? found : { ...found, source: line }
       const corrections = [{ kind: 'repeated', trail } as const]
       const showsDuplicate = hasValues(second.given, value)

@@ -1,4 +1,5 @@
 /** Defines what a shape in a chain suggests. It is only a suspicion until `chain-causes.ts` has tested it. */
+import type { DetectorContext } from '../detector.ts'
 import { type Cause, type CauseCode, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { FindingQuestion } from '../../chain/chain.ts'
 import { isRequest, isWrite, type UserRequest } from '../../chain/effects.ts'
@@ -23,7 +24,10 @@ export interface Suspicion {
   readonly harmed?: UserRequest | undefined
 }
 
-export type Shape = (question: FindingQuestion, run: SuiteRun) => readonly Suspicion[]
+export type Shape = (
+  question: FindingQuestion,
+  run: SuiteRun & Partial<Pick<DetectorContext, 'textOf'>>,
+) => readonly Suspicion[]
 
 export const directRequests = ({ links }: Trail): UserRequest[] =>
   links.flatMap(link => (isDirect(link) && isRequest(link.effect) ? link.effect : []))

@@ -1,6 +1,6 @@
 /** Renders the failing run beside a run without faults. Time runs downwards, and each record delivery has a column. */
 import { escapeHtml } from '../../html/escape.ts'
-import type { ReportModel, RunColumns } from '../../report-model.ts'
+import type { ReportModel, RunColumns, SideBySide } from '../../report-model.ts'
 
 export const SIDE_BY_SIDE_STYLE = `
 #runs { display: flex; flex-wrap: wrap; gap: 10px; align-items: start; }
@@ -18,12 +18,15 @@ const ABOUT = 'The reference run gives the service the same input, one record at
 export function referenceHtml(model: ReportModel): string {
   const { sideBySide, referenceRuns, verdict } = model
   if (sideBySide !== undefined)
-    return `<p class="dim">${ABOUT} The first difference is marked.</p>
+    return `<p class="dim">${ABOUT}${hasMark(sideBySide) ? ' The first difference is marked.' : ''}</p>
 <div id="runs">${tableHtml('This run', sideBySide.failing)}
 ${tableHtml('The reference run', sideBySide.reference)}</div>`
   if (referenceRuns === undefined || verdict.badge === 'VALID' || verdict.badge === 'UNKNOWN') return ''
   return `<p class="dim">${ABOUT}</p>\n<p>There is no comparison: ${whyNoComparison(model)}.</p>`
 }
+
+const hasMark = ({ failing, reference }: SideBySide): boolean =>
+  [...failing.rows, ...reference.rows].some(({ isDifferent }) => isDifferent)
 
 function whyNoComparison({ historyChecker, referenceRuns = 0, verdict }: ReportModel): string {
   if (historyChecker !== undefined) return 'a checker has judged the results of the operations, and needs no other run'
@@ -31,7 +34,7 @@ function whyNoComparison({ historyChecker, referenceRuns = 0, verdict }: ReportM
     return 'the finding is about Kafka, not about the service'
   // Two reference runs are needed to tell a difference from a value that differs in every run.
   if (referenceRuns < 2) return 'the verdict did not need reference runs, so they were not made'
-  return 'for the records of this finding, no write was found that is missing, repeated or different in this run'
+  return 'in either run, no write was found that belongs to a record of this finding'
 }
 
 function tableHtml(caption: string, { columns, rows }: RunColumns): string {

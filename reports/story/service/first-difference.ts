@@ -23,7 +23,7 @@ export const isIdenticalRepeat = ({ kind, write, counterpart }: WriteDifference)
   kind === 'surplus' && write.contents.join() === counterpart?.contents.join()
 
 /** Returns the ids of the records that the finding is about. */
-function subjectIds({ finding, timeline }: ServiceRun): readonly string[] {
+export function subjectIds({ finding, timeline }: ServiceRun): readonly string[] {
   const writers = stateEvidenceOf(finding)?.writers.map(({ id }) => String(id))
   return writers ?? [findSubject(finding, [], timeline)?.id ?? reportedIds(finding)].flat()
 }

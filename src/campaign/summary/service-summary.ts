@@ -99,7 +99,10 @@ export function coveredParts({ planned, tried, pruned, otherTrials }: Sweep): re
 
 function printRisks(name: string, outcome: CampaignOutcome, output: SummaryOutput): void {
   const risks = distinctRisks(outcome).filter(({ workload }) => workload === name)
-  for (const { text, command } of risks) printField('risk', [`${text}: ${command}`], output)
+  for (const { text, command, report } of risks) {
+    printField('risk', [`${text}: ${command}`], output)
+    if (report !== null) printField('', [`its report: ${report}`], output)
+  }
   const entries = risks
     .filter(({ require, limit }, at) => at === 0 || limit !== undefined || !/^conditions: [^}]*}$/.test(require))
     .map(({ require }) => require)

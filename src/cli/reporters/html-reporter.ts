@@ -60,7 +60,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     sweeps: [
       risksHtml(distinctRisks(outcome), linkTo),
       ...[...sweepTablesOf(outcome).values()].map(table => sweepHtml(table, linkTo)),
-      ...conditionTablesOf(outcome).map(conditionsHtml),
+      ...conditionTablesOf(outcome).map(table => conditionsHtml(table, linkTo)),
     ],
     notes: noteLines(outcome),
     virtualSeconds: outcome.totals.virtualUs / 1e6,

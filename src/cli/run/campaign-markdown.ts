@@ -41,8 +41,8 @@ function markdownRisks(outcome: CampaignOutcome): string[] {
 }
 
 function markdownSweep(sweep: SweepTable): string[] {
-  const { rows, below } = sweepTexts(sweep)
-  const header = ['injection point', ...sweep.faults]
+  const { columns, rows, below } = sweepTexts(sweep)
+  const header = ['injection point', ...columns]
   const table = escapedTable([header, ...rows].map(cells => cells.map(markdownText)))
   return [markdownText(sweep.title), table, ...below.map(markdownText)].flatMap(block => [block, ''])
 }

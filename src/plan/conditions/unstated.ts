@@ -20,6 +20,14 @@ function variantLines({ statedUpdates = [], statedCollisions = [] }: ResolvedCon
   return (isUpdates(name) || isCollisions(name)) && !isStated ? [statedUpdatesLine(name)] : []
 }
 
+/** Returns the line of the definition that makes a risk a failure. */
+export const requiredLine = ({
+  require,
+  conditions = {},
+  variant = '',
+}: ConditionsAndVariant & { readonly require?: string | undefined }): string =>
+  require ?? conditionLines(conditions)[0] ?? statedUpdatesLine(variant)
+
 /** Returns the one line that states these conditions, or no line if there are none. */
 export function conditionLines(conditions: Conditions): readonly string[] {
   const fields = conditionEntries(conditions).map(([name, value]) => {

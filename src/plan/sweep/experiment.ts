@@ -30,6 +30,10 @@ const stepText = ({ fault, point, sample, until, response, error }: AimedFault):
 export const experimentText = (experiment: Experiment): string =>
   experiment.length === 0 ? 'no fault' : experiment.map(stepText).join(', then ')
 
+/** The field of a risk that names the experiment of its run. */
+export const faultsOf = ({ scenario = [] }: { readonly scenario?: Experiment | undefined }): { faults?: string } =>
+  scenario.length === 0 ? {} : { faults: experimentText(scenario) }
+
 export const isSameExperiment = (a: Experiment, b: Experiment): boolean =>
   a.length === b.length && a.every((one, at) => stepText(one) === stepText(b[at]!))
 

@@ -1,13 +1,20 @@
 /** The result of a sweep as a table of injection points by fault. */
+import { type Experiment, faultsOf } from './experiment.ts'
+import { FAULT_NAMES, faultNamed } from './fault-catalogue.ts'
 import type { Sweep, TriedExperiment } from './sweep.ts'
 import { count } from '../../base/text/words.ts'
 
 export interface SweepCell {
-  /** `missed`: the experiment ran, but its fault did not fire. `weak`: a loss might not have shown. */
-  readonly outcome: 'passed' | 'weak' | 'expected' | 'failed' | 'unknown' | 'missed' | 'not tried'
+  /**
+   * `missed`: the experiment ran, but its fault did not fire. `weak`: a loss might not have shown. `risk`: it
+   * passed, but a risk of the campaign has this fault.
+   */
+  readonly outcome: 'passed' | 'weak' | 'risk' | 'expected' | 'failed' | 'unknown' | 'missed' | 'not tried'
   readonly anomaly?: string
   /** The path of its report. */
   readonly report?: string
+  /** The report shows the same anomaly in another trial, which may have had another fault. */
+  readonly isSimilar?: true
 }
 
 export interface SweepTable {
@@ -26,6 +33,13 @@ interface SweepFailure {
   readonly seed?: string
   readonly others?: readonly { readonly seed: string }[]
   readonly repetition?: { readonly round: string }
+  readonly origin?: { readonly options: { readonly scenario?: Experiment | undefined } }
+}
+
+interface SweepRisk {
+  readonly anomaly: string
+  readonly report: string | null
+  readonly faults?: string
 }
 
 const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
@@ -42,23 +56,38 @@ const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
 const faultOf = (text: string): string => text.slice(0, text.indexOf(' '))
 const pointOf = (text: string): string => text.slice(text.indexOf(' ') + 1)
 
-/** @param failures the failures of this workload */
-export function sweepTable(workload: string, sweep: Sweep, failures: readonly SweepFailure[]): SweepTable {
+/** `crash` is also the name of a family, which includes the crash of a service. */
+export const nameOfFault = (fault: string): string => FAULT_NAMES.find(name => faultNamed(name) === fault) ?? fault
+
+const experimentOf = ({ repetition, origin }: SweepFailure): string | undefined =>
+  repetition?.round ?? faultsOf(origin?.options ?? {}).faults
+
+/** The failures and the risks are those of this workload. */
+export function sweepTable(
+  workload: string,
+  sweep: Sweep,
+  failures: readonly SweepFailure[],
+  risks: readonly SweepRisk[] = [],
+): SweepTable {
   const { moments, planned, tried, isComplete, untried = [], cutShort, stall } = sweep
   const singles = [...tried.flatMap(({ faults, round }) => (faults === 1 ? round : [])), ...untried]
   const faults = [...new Set(singles.map(faultOf))]
   const cellOf = (text: string): SweepCell | undefined => {
     if (!singles.includes(text)) return undefined
-    const cell = outcomeOf(tried.filter(({ round }) => round === text))
-    const ofStall = cell.outcome === 'unknown' && stall?.round === text ? stall : undefined
+    const runs = tried.filter(({ round }) => round === text)
+    const cell = outcomeOf(runs)
+    const seeds = runs.flatMap(({ seed }) => seed ?? [])
+    const isOwn = (one: SweepFailure): boolean => experimentOf(one) === text || seeds.includes(one.seed!)
+    if (cell.outcome === 'unknown') return linked(cell, stall?.round === text ? stall : undefined)
+    // Other trials repeat an experiment under conditions, or with other input.
+    const own = failures.find(one => isOwn(one) && (cell.anomaly ?? one.anomaly) === one.anomaly)
+    if (own !== undefined) return linked({ outcome: 'failed', anomaly: own.anomaly }, own)
+    const risk = cell.outcome === 'passed' ? risks.find(one => one.faults === text) : undefined
+    if (risk !== undefined) return linked({ outcome: 'risk', anomaly: risk.anomaly }, risk)
     // Failures with one anomaly may have different causes, each with a report of its own.
     const alike = failures.filter(({ anomaly }) => anomaly === cell.anomaly)
-    const seeds = tried.flatMap(({ round, seed }) => (round === text ? (seed ?? []) : []))
-    const own = alike.find(
-      one => one.repetition?.round === text || [one, ...(one.others ?? [])].some(({ seed }) => seeds.includes(seed!)),
-    )
-    const { report } = ofStall ?? own ?? alike[0] ?? {}
-    return { ...cell, ...(typeof report === 'string' && { report }) }
+    const similar = alike.find(({ others = [] }) => others.some(({ seed }) => seeds.includes(seed))) ?? alike[0]
+    return typeof similar?.report === 'string' ? linked({ ...cell, isSimilar: true }, similar) : cell
   }
   const pairs = tried.filter(one => one.faults > 1 && one.isInjected)
   const failedPairs = pairs.flatMap(({ round, anomaly }) => (anomaly === undefined ? [] : `${anomaly}: ${round}`))
@@ -80,6 +109,9 @@ export function sweepTable(workload: string, sweep: Sweep, failures: readonly Sw
     ...(cutShort !== undefined && { cutShort }),
   }
 }
+
+const linked = (cell: SweepCell, found: Pick<SweepFailure, 'report'> | undefined): SweepCell =>
+  typeof found?.report === 'string' ? { ...cell, report: found.report } : cell
 
 /** An experiment may run several times, with other input or after it has missed its injection point. */
 function outcomeOf(runs: readonly TriedExperiment[]): SweepCell {

@@ -8,7 +8,7 @@ import type { PageData, WhatIf } from '../../../reports/page/page-data.ts'
 import { pageLabels } from '../../../reports/page/page-labels.ts'
 import { pageOperations } from '../../../reports/page/page-operations.ts'
 import { clientScript } from '../../../reports/page/client-script.ts'
-import { idsByOffset, withRecordIds } from '../../../reports/page/record-ids.ts'
+import { idsByOffset, withRecordNames } from '../../../reports/page/record-ids.ts'
 import { renderPage } from '../../../reports/page/render-page.ts'
 import { stepExchange } from '../../../reports/page/step-exchange.ts'
 import { inputLines, userOutput } from '../../../reports/page/user-output.ts'
@@ -16,7 +16,10 @@ import { findSubject } from '../../../reports/story/find-subject.ts'
 import { lastAppendOf } from '../../../reports/story/cluster/sent-record.ts'
 import { clientActivity } from '../../../reports/story/observed-events.ts'
 import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
+import { isOfRegister } from '../../../workloads/clients/register-client.ts'
+import type { Json } from '../../history/operation.ts'
 import type { TracedRun } from '../failure-report.ts'
+import { operationName } from '../operation-name.ts'
 
 /**
  * @param run with the `model` that `reportIn` gives; its commands find the plan even if it has no token
@@ -28,9 +31,8 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf, campaign?: string):
   const finding = run.subject ?? run.finding
   const isOfUser = userCode !== undefined && finding?.checker === plan.workload
   const subject = isOfUser ? findSubject(finding, clientActivity(timeline, trace).writes, timeline) : undefined
-  // Findings about Kafka name records as the history does.
-  const firstId = isOfUser || finding === undefined ? (userCode?.firstId ?? 0) : 0
-  const history = firstId === 0 ? result.history : result.history.map(one => withRecordIds(one, firstId))
+  const nameOf = recordNames(run, finding)
+  const history = nameOf === undefined ? result.history : result.history.map(one => withRecordNames(one, nameOf))
   const operations = withCalls(pageOperations(history, finding === undefined ? [] : [finding]), trace)
   const near = {
     time: story.find(({ isDecisive }) => isDecisive)?.time ?? timeline.end,
@@ -57,6 +59,15 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf, campaign?: string):
   }
   const packed = packPage(page, messageBodies(timeline, trace), pageLabels(model.hostLabels))
   return renderPage({ model, run: packed, campaign, ...clientScript() })
+}
+
+/** Findings about Kafka name records as the history does, and other findings as their application does. */
+function recordNames({ plan, userCode }: TracedRun, finding: Finding | undefined): ((id: number) => Json) | undefined {
+  if (userCode !== undefined)
+    return finding === undefined || finding.checker === plan.workload ? id => userCode.firstId + id : undefined
+  if (finding?.anomaly !== 'nonlinearizable') return undefined
+  const commands = new Map(plan.operations.filter(isOfRegister).map(one => [one.id, operationName(one)]))
+  return id => commands.get(id) ?? id
 }
 
 function placeOf(finding: Finding, timeline: Timeline): PageData['focus'] {

@@ -76,13 +76,15 @@ export interface ReportedFailure {
   readonly when?: FailureConditions
   /** As in `VerdictSection`, but hosts have the user's labels. */
   readonly wrongClocks?: NeededClocks
+  /** Only of a risk: what would have to happen in production. Hosts have the user's labels. */
+  readonly inProduction?: string
   /** Only of a service with a `command`. */
   readonly repetition?: Repetition
 }
 
 export interface ReportOptions
   extends
-    Pick<ReportRequest, 'checkers' | 'home' | 'repeated'>,
+    Pick<ReportRequest, 'checkers' | 'home' | 'repeated' | 'require'>,
     Pick<ArtifactOptions, 'folderChoice' | 'campaignPage'> {
   readonly out: string
   /** True: write the report to disk. False: only return its text. */
@@ -142,13 +144,14 @@ export async function reportFailure(
 
 /** The fields of a failure that come from its report. `report` is the path of the page, if it is written. */
 export function textsOf(model: ReportModel, report: string | null) {
-  const { accept, wrongClocks, whatHappened, whyImpossible, whichFaults, causes = [] } = withLabels(model).verdict
+  const { accept, wrongClocks, risk, whatHappened, whyImpossible, whichFaults, causes = [] } = withLabels(model).verdict
   return {
     report,
     command: model.reproduce.command,
     ...printedTexts(model, report),
     ...(accept !== undefined && { accept }),
     ...(wrongClocks && { wrongClocks }),
+    ...(risk && { inProduction: risk.text }),
     story: model.verdict.whatHappened.map(({ text }) => text),
     why: model.verdict.whyImpossible,
     faults: model.verdict.whichFaults,

@@ -5,9 +5,10 @@ import type { AskControl, ObservedControl } from '../../../reports/causes/contro
 import { findCauses } from '../../../reports/causes/find-causes.ts'
 import { programAtFault } from '../../../reports/causes/program-at-fault.ts'
 import { suiteQuestion } from '../../../reports/chain/suite-question.ts'
-import { sideBySide } from '../../../reports/side-by-side.ts'
+import { recordsSideBySide, sideBySide } from '../../../reports/side-by-side.ts'
 import { hostNamer } from '../../../reports/story/build-story.ts'
-import { firstDifference } from '../../../reports/story/service/first-difference.ts'
+import { RunComparison } from '../../../reports/story/service/compare-runs.ts'
+import { firstDifference, subjectIds } from '../../../reports/story/service/first-difference.ts'
 import { programsOf } from '../../../reports/story/host-names.ts'
 import { type ObservedRun, type ServiceLog, attemptLog } from '../../../reports/story/service/attempt-log.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -35,18 +36,27 @@ export function runOfFinding(finding: Finding, { plan, ...seen }: SeenRun) {
 export function explain(finding: Finding, { references = [], ...seen }: SeenRun, workload: Workload) {
   const userCode = asUserWorkload(workload)?.userCode
   const run = runOfFinding(finding, seen)
+  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
   const question = finding.known === undefined ? suiteQuestion(run) : undefined
   if (question !== undefined) {
-    const causes = chainCauses(question, { ...run, recheck: userCode?.recheck })
+    const causes = chainCauses(question, { ...run, recheck: userCode?.recheck, textOf })
     return { program: undefined, told: finding, causes, difference: undefined, sideBySide: undefined }
   }
   const program = programAtFault(run, userCode?.hosts)
   const told = program?.ownFinding ?? finding
   const [first, second] = finding.isUsers === true ? references.map(one => logOf(one, workload)) : []
   const difference = first && second && firstDifference({ ...run, finding: told }, [first, second])
-  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
   const causes = program?.lacksId ? [] : findCauses({ ...run, finding: told, difference }, textOf)
-  return { program, told, causes, difference, sideBySide: difference && sideBySide(difference, run.nameOf) }
+  const compared = difference
+    ? sideBySide(difference, run.nameOf)
+    : first &&
+      second &&
+      recordsSideBySide(
+        new RunComparison(attemptLog(run), [first, second]),
+        subjectIds({ ...run, finding: told }),
+        run.nameOf,
+      )
+  return { program, told, causes, difference, sideBySide: compared }
 }
 
 export function observedRun({ plan, history, trace, writes }: TracedReference, workload: Workload): ObservedControl {

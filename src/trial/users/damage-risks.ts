@@ -2,9 +2,12 @@
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import { type AllowedDamage, USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 import { groupBy } from '../../base/group-by.ts'
+import type { RiskReport } from '../../../reports/report-model.ts'
 import { MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
 
-export interface DamageRisk extends AllowedDamage {
+export interface DamageRisk extends AllowedDamage, Partial<RiskReport> {
+  /** The experiment of its trial, such as `kill before OffsetCommit`. Absent if the faults were random. */
+  readonly faults?: string
   readonly token: string | null
   /** The shell command that replays the trial. */
   readonly command: string
@@ -16,7 +19,7 @@ export const damageIn = (results: readonly CheckResult[]): readonly AllowedDamag
 const byText = (a: string, b: string): number => Number(a > b) - Number(a < b)
 
 /** The result does not depend on the order in which trials end. */
-export function worstDamage(...lists: readonly (readonly DamageRisk[] | undefined)[]): DamageRisk[] {
+export function worstDamage<T extends DamageRisk>(...lists: readonly (readonly T[] | undefined)[]): T[] {
   const all = lists.flatMap((list = []) => list)
   all.sort((a, b) => byText(a.limit, b.limit) || b.amount - a.amount || byText(a.command, b.command))
   return [...groupBy(all, ({ limit, cause }) => `${limit} ${cause}`).values()].map(([worst]) => worst!)
@@ -37,10 +40,8 @@ export const damageLines = (service: string, damage: readonly AllowedDamage[] = 
     return `risk of ${service}: ${one.text}.${fix} It is a failure with ${limitFor(one)}`
   })
 
-/** Returns the first risk of a valid trial as the subject of its report. */
-export function riskFinding(workload: string, results: readonly CheckResult[]): Finding | undefined {
-  const [risk] = damageIn(results)
-  if (risk === undefined) return undefined
+/** Returns the risk of a valid trial as the subject of its report. */
+export function riskFinding(workload: string, risk: AllowedDamage): Finding {
   const { limit, amount, id, text } = risk
   return {
     anomaly: 'limit-exceeded',

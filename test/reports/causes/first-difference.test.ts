@@ -4,8 +4,9 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { StateEvidence } from '../../../checkers/sinks.ts'
 import { findCauses } from '../../../reports/causes/find-causes.ts'
 import { referenceHtml } from '../../../reports/page/sections/side-by-side-html.ts'
-import { sideBySide } from '../../../reports/side-by-side.ts'
+import { recordsSideBySide, sideBySide } from '../../../reports/side-by-side.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
+import { RunComparison } from '../../../reports/story/service/compare-runs.ts'
 import { firstDifference } from '../../../reports/story/service/first-difference.ts'
 import { attemptLog } from '../../../reports/story/service/attempt-log.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
@@ -76,6 +77,22 @@ const wrongRow = (sink: string, row: StateEvidence['row'], actual: string, ids: 
 })
 
 const missing = (id: number, sink: string) => ({ anomaly: 'never-handled', evidence: { id, missed: [sink] } })
+
+it('a write without a response stands beside the one that succeeds in the reference run', () => {
+  const insert = `INSERT INTO bills VALUES (${FIRST}, 'due')`
+  const steps = (result: string | null): Step[] => [
+    [A, 0],
+    [A, insert, result],
+  ]
+  const reference = attemptLog(runOf(steps('INSERT 0 1')), { isSerial: true })
+  const comparison = new RunComparison(attemptLog(runOf(steps(null))), [reference, reference])
+  const marked = (result: string) => ({ rows: [{ fields: { statement: insert, result }, isDifferent: true }] })
+  expect(recordsSideBySide(comparison, [String(FIRST)], String)).toMatchObject({
+    failing: marked('no response'),
+    reference: marked('INSERT 0 1'),
+  })
+  expect(recordsSideBySide(comparison, [String(SECOND)], String)).toBeUndefined()
+})
 
 describe('two handlers that check the stock without a lock', () => {
   const checks = (host: string, offset: number, left: number): Step[] => [

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { idIn, withoutPayload } from '../../../reports/page/client/record-names.ts'
 import { involvedParts } from '../../../reports/page/involved-parts.ts'
-import { idsByOffset, withRecordIds } from '../../../reports/page/record-ids.ts'
+import { idsByOffset, withRecordNames } from '../../../reports/page/record-ids.ts'
 import { renderPage } from '../../../reports/page/render-page.ts'
 import { rowText, userOutput } from '../../../reports/page/user-output.ts'
 import type { ReportModel } from '../../../reports/report-model.ts'
@@ -57,7 +57,9 @@ it('names records by their ids', () => {
     [1, 7],
   ]
   const history = [ok('send', ['send', 'orders-0', [1, 6]]), ok('poll', ['poll', { 'orders-0': polled }])]
-  expect(idsByOffset(history.map(one => withRecordIds(one, 1_000)))).toEqual({ 'orders-0': { 0: 1_005, 1: null } })
+  expect(idsByOffset(history.map(one => withRecordNames(one, id => 1_000 + id)))).toEqual({
+    'orders-0': { 0: 1_005, 1: null },
+  })
 })
 
 it('folds replicas and quorum unless the story has them', () => {

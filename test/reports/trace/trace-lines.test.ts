@@ -2,6 +2,10 @@ import { expect, it } from 'vitest'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { bodyText, traceLines } from '../../../reports/trace/trace-lines.ts'
 
+it('the largest int64 is exact', () => {
+  expect(bodyText({ highWatermark: 2 ** 63 })).toContain('9223372036854775807')
+})
+
 it('writes observations complete, as JSON', () => {
   const trace = new ColumnarTrace()
   const event = { kind: 'mark', name: 'a "long" name '.repeat(200) } as const

@@ -1,5 +1,13 @@
 /** Writes that only a refusal or a broken record causes get faults, and each kind of broken record gets a run. */
-import { expect, it } from 'vitest'
+import { readFileSync } from 'node:fs'
+import { afterAll, expect, it } from 'vitest'
+import type { CampaignRequest } from '../../../src/campaign/campaign-request.ts'
+import { distinctRisks } from '../../../src/campaign/campaign-risks.ts'
+import { withRiskReports } from '../../../src/campaign/reports/risk-reports.ts'
+import type { CampaignOutput } from '../../../src/campaign/subjects/core/output.ts'
+import { emptyTotals } from '../../../src/campaign/subjects/totals.ts'
+import { conditionTotalsOf } from '../../../src/plan/conditions/condition-totals.ts'
+import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { kindOfValue } from '../../../src/config/feeding.ts'
 import { byBrokenKinds } from '../../../src/plan/conditions/broken-kinds.ts'
 import { conditionsOf, conditionsText } from '../../../src/plan/conditions/named-conditions.ts'
@@ -14,6 +22,8 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { applyConditions } from '../../../src/plan/conditions/apply-conditions.ts'
 import { withBrokenValues } from '../../../src/service/definition/feeds/broken-records.ts'
 import { ofService, ofSimulated } from '../../workloads/of-kind.ts'
+
+afterAll(removeFolders)
 
 const FEED = { name: 'orders', value: (id: number) => ({ id }) }
 const SINKS = { 'topic retry': { role: 'bookkeeping' }, 'topic dead': { role: 'dead-letter' } } as const
@@ -68,9 +78,20 @@ it('finds a lost dead letter of a slow service, which reads the broken records a
   expect(anomalies).toEqual(['never-handled'])
 })
 
-it('reports only a risk if the definition does not name the sink', LONG, async () => {
-  const { verdict, conditions } = await trial(1, retrier('unawaited retry', { sinks: {} }))
+it('reports only a risk, with its story, if the definition does not name the sink', LONG, async () => {
+  const workload = retrier('unawaited retry', { sinks: {} })
+  const { verdict, conditions } = await trial(1, workload)
   expect([verdict, conditions?.risks[0]?.anomaly]).toEqual(['valid', 'never-handled'])
+  const found = {
+    failures: [],
+    workloads: { retrier: { ...emptyTotals(), conditions: conditionTotalsOf(conditions!) } },
+  }
+  const request = { writesReports: true, workloads: [workload], out: emptyFolder() } as unknown as CampaignRequest
+  const output = { warn: (sentence: string) => expect.unreachable(sentence) } as unknown as CampaignOutput
+  const [risk] = distinctRisks({ ...found, ...(await withRiskReports(found, request, output)) })
+  expect(risk!.inProduction).toMatch(/^In production, it can happen after faults like/)
+  expect(risk!.story!.join()).toContain('sends record')
+  expect(readFileSync(risk!.report!, 'utf8')).toContain('data-outcome="risk"')
 })
 
 it.each([

@@ -3,7 +3,7 @@ import type { Finding } from '../../../../checkers/contract.ts'
 import { isError } from '../../../base/runtime/built-ins.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { trialSeed } from '../../../plan/seed-random.ts'
-import { experimentText } from '../../../plan/sweep/experiment.ts'
+import { faultsOf } from '../../../plan/sweep/experiment.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../../replay/reproduce-lines.ts'
 import { originOf } from '../../../replay/plan-of-origin.ts'
 import { explainFailure } from '../../../replay/run-store/report-failure.ts'
@@ -115,7 +115,12 @@ export class ProbeRuns {
       // Limits on other damage hold only within the bounds of the definition.
       for (const one of result.verdict === 'valid' ? damageIn(result.results) : [])
         if (one.cause !== undefined || one.limit === 'ordered')
-          this.damage.push({ ...one, token: null, command: this.commandOf(run) })
+          this.damage.push({
+            ...one,
+            ...faultsOf(run.choice),
+            token: tokenOf(plan, result.digests, undefined) ?? null,
+            command: this.commandOf(run),
+          })
       const verdict = verdictOf(trial)
       if (verdict.anomalies.length > 0) this.failed.set(keyOf(run), trial)
       return {
@@ -146,9 +151,9 @@ export class ProbeRuns {
     }
   }
 
-  /** The replay writes the report, which would cost several runs for a page that few readers open. */
+  /** The campaign writes the report from the token, unless another run shows the same risk better. */
   async riskOf({ anomaly, require, brokenKinds, ...run }: FoundRisk): Promise<Risk> {
-    const { conditions = {}, variant, scenario = [] } = run.choice
+    const { conditions = {}, variant } = run.choice
     const trial = this.failed.get(keyOf(run))!
     const found = unexplainedIn(trial.result)?.loss
     const evidence = found
@@ -160,7 +165,7 @@ export class ProbeRuns {
       ...(variant !== undefined && { variant }),
       anomaly,
       ...evidence,
-      ...(scenario.length > 0 && { faults: experimentText(scenario) }),
+      ...faultsOf(run.choice),
       ...(require !== undefined && { require }),
       command: this.commandOf(run, evidence.token ?? undefined),
       report: null,

@@ -23,6 +23,7 @@ import { tokenOf } from '../../../trial/input/resolve-token.ts'
 import { runTrial } from '../../../trial/run-plan.ts'
 import { unshrunk } from '../../../trial/shrink-failure.ts'
 import { firstBad, type TrialResult } from '../../../trial/trial-result.ts'
+import { faultsOf } from '../../../plan/sweep/experiment.ts'
 import { damageIn } from '../../../trial/users/damage-risks.ts'
 import {
   isWeak,
@@ -224,7 +225,7 @@ export class TrialStages {
     const command =
       seedCommand(origin, home) ??
       reproduceLines({ home, target: token, anomaly: 'limit-exceeded', expect: 'valid' }).command
-    return { damage: damage.map(one => ({ ...one, token: token ?? null, command })) }
+    return { damage: damage.map(one => ({ ...one, ...faultsOf(origin.options), token: token ?? null, command })) }
   }
 
   /** A user who names a fault or a condition must not get a valid trial in which it did not happen. */

@@ -187,6 +187,7 @@ describe('a sweep that is cut short', () => {
       outcome: 'failed',
       anomaly: 'never-handled',
       report: 'a.html',
+      isSimilar: true,
     })
     expect(cell('cut', 'before Produce copies')).toEqual({ outcome: 'passed' })
     expect(cell('cut', 'after JoinGroup')).toEqual({ outcome: 'not tried' })

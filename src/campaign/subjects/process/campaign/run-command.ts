@@ -26,6 +26,7 @@ import { unshrunk } from '../../../../trial/shrink-failure.ts'
 import {
   replayOf,
   reportConfirmed,
+  reportDamage,
   reportRisk,
   reportStall,
   reportUnconfirmed,
@@ -145,11 +146,15 @@ async function summarize(
   const confirmedRisks = [...subject.variants.risks, ...(subject.conditions?.risks ?? [])]
   const risks = []
   for (const risk of confirmedRisks) risks.push(await reportRisk(risk, workload, run, output))
+  const allowed = allowedDamage(subject, run)
+  const damage = []
+  for (const { run: found, ...one } of allowed)
+    damage.push(found && run.writesReports ? await reportDamage(one, found, workload, run, output) : one)
   const conditionResults = conditionResultsOf(subject)
   new Set(runs.flatMap(({ plan }) => harnessLimitsHit(plan))).forEach(warn)
   if (run.writesReports) {
     const stored = [
-      ...[...failures, ...confirmedRisks].map(one => one.run),
+      ...[...failures, ...confirmedRisks, ...allowed].map(one => one.run),
       ...subject.failures.reportedEarly,
       stalled,
       clusterBug,
@@ -159,7 +164,7 @@ async function summarize(
   const failsOnClusterBug = clusterBug !== undefined && run.switches.failOnClusterBug
   const summary: Writable<SweepSummary> = {
     ...totalsOf(subject),
-    ...allowedDamage(subject, run),
+    ...(damage.length > 0 && { damage }),
     seed: run.seed,
     workload: name,
     verdict: failsOnClusterBug ? 'invalid' : verdict,
@@ -183,18 +188,18 @@ async function summarize(
 }
 
 /** Collects the worst damage, such as dead letters, that valid runs had within the definition's `limits`. */
-function allowedDamage(
-  { runs, parallelRuns, workload }: ProcessSubject,
-  options: CommandRun,
-): Pick<SweepSummary, 'damage'> {
-  const all = [...parallelRuns.results, ...runs.map(run => ({ result: run.result, candidate: wholeRunCandidate(run) }))]
-  const damage = all.flatMap(({ result, candidate }) =>
+function allowedDamage({ runs, parallelRuns, workload }: ProcessSubject, options: CommandRun) {
+  // A worker thread returns no recording.
+  const ofWorkers = parallelRuns.results.map(share => ({ ...share, run: undefined }))
+  const all = [...ofWorkers, ...runs.map(run => ({ result: run.result, candidate: wholeRunCandidate(run), run }))]
+  const damage = all.flatMap(({ result, candidate, run }) =>
     (result?.verdict === 'valid' ? maskedSentences(damageIn(result.results)) : []).map(one => ({
       ...one,
       ...replayOf(candidate!, 'limit-exceeded', workload, options),
+      run,
     })),
   )
-  return damage.length === 0 ? {} : { damage: worstDamage(damage) }
+  return worstDamage(damage)
 }
 
 /** Hands a failed baseline to `onFailedBaseline`. Otherwise it prints the service's last output. */

@@ -3,10 +3,15 @@
  * the run's recording with tracing on, which gives the same verdict again.
  */
 import { dirname, resolve } from 'node:path'
-import type { TestCase } from '../../../../../reports/report-model.ts'
+import type { RiskReport, TestCase } from '../../../../../reports/report-model.ts'
 import { earlyLine } from '../../../../replay/early-line.ts'
 import { type ReportRequest, traceRun } from '../../../../replay/failure-report.ts'
-import { type ReportedFailure, reportFailure, type ReportOptions } from '../../../../replay/run-store/report-failure.ts'
+import {
+  type ReportedFailure,
+  reportFailure,
+  type ReportOptions,
+  textsOf,
+} from '../../../../replay/run-store/report-failure.ts'
 import { homeOf, reproduceLines } from '../../../../replay/reproduce-lines.ts'
 import { pathHere, trialCommand } from '../../../../replay/shell-command.ts'
 import { DEFAULT_OUT, prepareReport } from '../../../../replay/run-store/write-artifacts.ts'
@@ -26,10 +31,13 @@ import { describeStall } from '../stalled-run.ts'
 import { findConfigFile } from '../../../../trial/input/load-config.ts'
 import { type ShrunkFailure, unshrunk } from '../../../../trial/shrink-failure.ts'
 import type { CampaignOutput } from '../../core/output.ts'
+import { requiredLine } from '../../../../plan/conditions/unstated.ts'
 import type { Risk } from '../../../../plan/conditions/condition-results.ts'
 import { shortIdOf } from '../../../../stored/run-folders/short-ids.ts'
 import type { Switches } from '../../../../config/switches.ts'
-import { riskFields } from '../../../../replay/risk-fields.ts'
+import { type DamageRisk, limitFor, riskFinding } from '../../../../trial/users/damage-risks.ts'
+import { wholeRunCandidate } from '../shrink-candidates.ts'
+import { riskFields, riskReport } from '../../../../replay/risk-fields.ts'
 import type { Workload } from '../../../../../workloads/contract.ts'
 
 /** The options of the campaign that affect reports. */
@@ -54,7 +62,7 @@ export async function writeReport(
   failed: ShrunkFailure & Pick<ReportRequest, 'references'>,
   workload: Workload,
   settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces' | 'campaignPage'> &
-    Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed' | 'folderChoice'>,
+    Pick<ReportOptions, 'home' | 'repeated' | 'require' | 'isRenewed' | 'folderChoice'>,
   output: CampaignOutput,
 ): Promise<ReportedFailure> {
   const { out, writesReports, keepsTraces, home, repeated, folderChoice, isRenewed = false } = settings
@@ -67,6 +75,7 @@ export async function writeReport(
     isRenewed,
     folderChoice,
     ...(repeated && { repeated }),
+    require: settings.require,
   }
   const { failure, write } = await reportFailure(failed, workload, options)
   // The user needs no warning that a campaign has replaced its own report.
@@ -119,7 +128,7 @@ function describeRepetitions({ failed, runs, cutShort }: Failure, stage: Confirm
 export async function reportConfirmed(
   confirmed: Failure,
   workload: Workload,
-  options: SweepReports,
+  options: SweepReports & Pick<ReportOptions, 'require'>,
   output: CampaignOutput,
   stage: ConfirmationStage,
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
@@ -149,13 +158,14 @@ export async function reportRisk(
   workload: Workload,
   options: SweepReports,
   output: CampaignOutput,
-): Promise<Risk> {
-  const { reported } = await reportConfirmed(risk, workload, options, output, 'final')
+): Promise<Risk & RiskReport> {
+  const { variant } = risk.run.plan
+  const require = requiredLine({ ...risk, variant })
+  const { reported } = await reportConfirmed(risk, workload, { ...options, require }, output, 'final')
   const { anomaly, title, token, command, report, causes: [cause] = [] } = reported
   // The command is printed on the line of the risk, so it uses a short id: a token may hold all records.
   const out = resolve(options.out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(options.out)]
   const shortCommand = report === null ? undefined : trialCommand('replay', shortIdOf(token!), ...out)
-  const { variant } = risk.run.plan
   // Each of these fields is left out of the JSON output unless it applies.
   const variantField = variant === undefined ? {} : { variant }
   const faultsField = hasFaults(risk) ? { faults: describeExperiments(risk) } : {}
@@ -170,8 +180,39 @@ export async function reportRisk(
     ...requireField,
     token,
     command: command.replace(trialCommand('replay', token!), longCommand => shortCommand ?? longCommand),
-    report,
+    ...riskReport(reported),
   }
+}
+
+/** Reports the damage that a valid run has allowed. */
+export async function reportDamage(
+  damage: DamageRisk,
+  run: ProcessRun,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+): Promise<DamageRisk> {
+  const subject = riskFinding(workload.name, damage)
+  const repeated = reproductionOf(
+    { ...wholeRunCandidate(run), run },
+    subject.anomaly,
+    'It was seen once.',
+    workload,
+    options,
+  )
+  const home = homeOf(workload, options.configFile, options.test)
+  const traced = await traceRun(
+    { plan: run.plan, token: undefined, subject, require: limitFor(damage), home, repeated },
+    workload,
+  )
+  const { out, keepsTraces: trace, campaignPage } = options
+  const { model, report, write } = prepareReport(traced, out, {
+    trace,
+    campaignPage,
+    keepsLatest: true,
+    folderChoice: 'new',
+  })
+  return output.attempt(() => void write()) ? { ...damage, ...riskReport(textsOf(model, report)) } : damage
 }
 
 /** Reports a run whose last experiment has stalled the service, without enough evidence for a failure. */

@@ -2,16 +2,16 @@
  * Writes an HTML report for the first unknown trial of each workload and reason. This happens after the last trial,
  * because a report runs the user's code again in this thread.
  */
-import { coded } from '../../checkers/verdict.ts'
-import { replayUnknown } from '../replay/replay-pin.ts'
-import { homeOf } from '../replay/reproduce-lines.ts'
-import { reproductionOfSeed } from '../replay/run-store/find-seed.ts'
-import { prepareReport } from '../replay/run-store/write-artifacts.ts'
-import { reasonOf } from '../base/files/write-file.ts'
-import type { CampaignOutput } from './subjects/core/output.ts'
-import { buildId } from '../stored/build-id.ts'
-import type { CampaignOutcome, UnknownTrial } from './campaign-outcome.ts'
-import type { CampaignRequest } from './campaign-request.ts'
+import { coded } from '../../../checkers/verdict.ts'
+import { replayUnknown } from '../../replay/replay-pin.ts'
+import { homeOf } from '../../replay/reproduce-lines.ts'
+import { reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
+import { prepareReport } from '../../replay/run-store/write-artifacts.ts'
+import { reasonOf } from '../../base/files/write-file.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
+import { buildId } from '../../stored/build-id.ts'
+import type { CampaignOutcome, UnknownTrial } from '../campaign-outcome.ts'
+import type { CampaignRequest } from '../campaign-request.ts'
 
 /** The run for a report comes after the campaign's time limit. This many events take about 15 processor seconds. */
 const MAX_EVENTS = 300_000

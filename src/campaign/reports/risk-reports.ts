@@ -1,0 +1,61 @@
+/**
+ * Writes an HTML report for each risk of a simulated service, from the token of the run that has found it. This happens
+ * after the last trial, when it is known which run stands for each risk.
+ */
+import { reasonOf } from '../../base/files/write-file.ts'
+import type { RiskReport } from '../../../reports/report-model.ts'
+import { replayRisk } from '../../replay/replay-pin.ts'
+import { homeOf } from '../../replay/reproduce-lines.ts'
+import { findReproduction } from '../../replay/reproduction.ts'
+import { riskReport } from '../../replay/risk-fields.ts'
+import { textsOf } from '../../replay/run-store/report-failure.ts'
+import { prepareReport } from '../../replay/run-store/write-artifacts.ts'
+import { hasCommand } from '../../config/workload-kind.ts'
+import { type DamageRisk, riskFinding } from '../../trial/users/damage-risks.ts'
+import type { CampaignOutcome } from '../campaign-outcome.ts'
+import type { CampaignRequest } from '../campaign-request.ts'
+import { type CampaignRisk, conditionOf, distinctRisks, riskKey } from '../campaign-risks.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
+
+export async function withRiskReports(
+  outcome: Pick<CampaignOutcome, 'workloads' | 'failures'>,
+  request: CampaignRequest,
+  output: CampaignOutput,
+): Promise<Pick<CampaignOutcome, 'riskReports'>> {
+  if (!request.writesReports) return {}
+  // A sweep of real processes writes its reports while it has the recordings.
+  const commands = request.workloads.filter(hasCommand).map(({ name }) => name)
+  const reports: [string, RiskReport][] = []
+  for (const risk of distinctRisks(outcome).filter(({ workload }) => !commands.includes(workload))) {
+    const damage = outcome.workloads[risk.workload]!.damage?.find(one => riskKey(one) === riskKey(risk))
+    try {
+      reports.push([riskKey(risk), await writeReport(risk, damage, request)])
+    } catch (error) {
+      output.warn(`warning: the risk ${risk.anomaly} of ${risk.workload} has no report: ${reasonOf(error)}`)
+    }
+  }
+  return reports.length === 0 ? {} : { riskReports: Object.fromEntries(reports) }
+}
+
+async function writeReport(
+  risk: CampaignRisk,
+  damage: DamageRisk | undefined,
+  request: CampaignRequest,
+): Promise<RiskReport> {
+  const { token, anomaly, require } = risk
+  if (token === null) throw new Error('its plan has no token; the replay command of the risk writes one')
+  const { workloads, checkers, configFile, test, out, keepsTraces: trace, campaignPage } = request
+  const reproduction = { ...(await findReproduction(token, workloads)), checkers }
+  const home = homeOf(reproduction.workload, configFile, test)
+  const asked = { home, anomaly }
+  // Under the condition `ordered`, the same input and faults give a violation, which has a cause and a comparison.
+  const isOfOrder = damage !== undefined && conditionOf(damage) === 'ordered'
+  let run = isOfOrder ? await replayRisk(reproduction, asked, { require, condition: 'ordered' }) : undefined
+  if (run?.finding?.anomaly !== anomaly) {
+    run = await replayRisk(reproduction, asked, { require, subject: damage && riskFinding(risk.workload, damage) })
+    if (!reproduction.matchesEvents(run.result.digests)) throw new Error('a second run of its plan went differently')
+  }
+  const prepared = prepareReport(run, out, { trace, campaignPage, isRenewed: true, keepsLatest: true })
+  prepared.write()
+  return riskReport(textsOf(prepared.model, prepared.report))
+}
