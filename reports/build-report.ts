@@ -12,6 +12,7 @@ import type { ColumnarTrace } from '../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from './trace/timeline/timeline.ts'
 import { buildDiagram } from './build-diagram.ts'
 import { stepCauses } from './chain/step-causes.ts'
+import type { StepCauses } from './chain/why-chain.ts'
 import { count } from '../src/base/text/words.ts'
 import { clusterNoteOf } from './cluster-bug-words.ts'
 import { failureConditions } from './condition-sentence.ts'
@@ -145,7 +146,7 @@ function verdictSection(input: ReportInput): VerdictSection {
   // If the headline shows a known issue, a note has to say why the verdict is unknown.
   const isUnexplained = input.isValid === true && finding !== undefined && whyUnknown !== undefined
   const notes = [...(isUnexplained ? [`No verdict: ${whyUnknown}`] : []), ...(input.notes ?? [])]
-  const whys = stepCauses(input.story, input)
+  const { whys, warnings } = whysOf(input)
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
@@ -177,10 +178,21 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(input.plan.lateFixes && { howFound: foundWithFixes(input.plan.lateFixes) }),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),
     ...(notes.length === 0 ? {} : { notes }),
-    ...(input.warnings?.length ? { warnings: input.warnings } : {}),
+    ...(warnings.length === 0 ? {} : { warnings }),
     howSure: howSure(input),
     seenButAllowed: seenButAllowed(input),
     evidence: accept === '' ? { ...(finding!.evidence as object), accept } : (finding?.evidence ?? null),
+  }
+}
+
+/** A user's code may do anything. A mistake in "Why" must not cost the user the story. */
+function whysOf(input: ReportInput): { whys: readonly StepCauses[]; warnings: readonly string[] } {
+  const { story, warnings = [] } = input
+  try {
+    return { whys: stepCauses(story, input), warnings }
+  } catch (error) {
+    const warning = `"Why" lacks the links between the steps, which is a bug of Kafka Trial: ${String(error)}`
+    return { whys: story.map(() => ({ follows: [] })), warnings: [...warnings, warning] }
   }
 }
 

@@ -8,8 +8,8 @@ import { CLUSTER_MISTAKES } from './cluster-mistakes.ts'
 import type { OfLine } from '../../src/simulator/api/observations/service.ts'
 
 export interface Mistake {
-  /** `loss`: work is lost, so a report does not offer to accept the wrong state that results. */
-  readonly harm?: 'loss'
+  /** Whether work is lost or done twice. A report does not offer to accept a wrong state that results from a loss. */
+  readonly harm?: 'loss' | 'repeat'
   /** It describes the failure, but does not explain it. A report shows it as an observation, without advice. */
   readonly isSymptom?: true
   /** What the run must show. */
@@ -109,20 +109,24 @@ export const MISTAKES = {
       'work if a row is only pending.',
   },
   'commit-off-by-one': {
+    harm: 'repeat',
     evidence: 'Commits name the offset of the last record that was processed, and never the one after it.',
     fix: "Commit the record's offset plus one: a committed offset is the next record to read.",
   },
   'never-commits': {
+    harm: 'repeat',
     evidence: 'A record was delivered again, and no process committed an offset, in the trial or without faults.',
     fix:
       'Commit the offset after the work, or switch automatic commits on. ' +
       'If your code commits only when an interval or a threshold is reached, check that one is set.',
   },
   'commit-omits-partition': {
+    harm: 'repeat',
     evidence: 'A process had handled a record, and its later commits succeeded for other partitions only.',
     fix: 'Commit the next offset of every partition that has finished records, not only that of the last record.',
   },
   'new-group-id': {
+    harm: 'repeat',
     evidence: 'Each process joined a group of its own, and repeated the writes for records that another had handled.',
     fix: 'Give all processes of the service the same `groupId`, which stays the same across restarts.',
   },
@@ -137,30 +141,36 @@ export const MISTAKES = {
     fix: 'Send each output with the key of its input record, so that the records of a key stay in one partition.',
   },
   'handler-slower-than-session': {
+    harm: 'repeat',
     evidence: 'A process with records sent no heartbeat for a whole session, without a fault, and lost its membership.',
     fix: 'Send heartbeats during the work, or raise the session timeout above its time.',
   },
   'not-idempotent': {
+    harm: 'repeat',
     evidence: 'The work was done, its offset was not committed yet, and the next delivery did it again.',
     fix:
       'Kafka delivers at least once. Make the work idempotent by an id of the record, or commit the result and the ' +
       'offset in one transaction.',
   },
   'retried-write': {
+    harm: 'repeat',
     evidence: 'A write took effect without a successful response, and the process repeated it within one delivery.',
     fix: 'Give each try the same id, so that the receiver can recognize a repeat.',
   },
   'repeated-input': {
+    harm: 'repeat',
     evidence: 'Upstream, a caller or an operator repeated the input, and the service did its work again.',
     fix: 'Make the work idempotent by an id in the event or the request, and keep that id across restarts.',
   },
   'applied-twice': {
+    harm: 'repeat',
     evidence: 'A value shows too much work, and the write for one record was repeated by a redelivery or a retry.',
     fix:
       "Store the record's id under a unique key in the same transaction, and change the value only if that insert " +
       'has added a row.',
   },
   'store-updated-twice': {
+    harm: 'repeat',
     evidence:
       'An aggregate is too large, a record of its key was processed twice outside a transaction, and a changelog ' +
       'topic got an update afterwards.',
@@ -197,6 +207,7 @@ export const MISTAKES = {
       'the commit, and again on every redelivery.',
   },
   'seeks-back': {
+    harm: 'repeat',
     evidence: 'The service called `seek` with an offset below the one that its group had committed.',
     fix: 'Seek to a start position only in a partition for which the group has no committed offset.',
   },
@@ -205,6 +216,7 @@ export const MISTAKES = {
     fix: 'Call `resume` on every path after `pause`, also after an error or a rebalance.',
   },
   'check-then-insert': {
+    harm: 'repeat',
     evidence: 'Two handlers looked for the same row before either had committed it, and both inserted it.',
     fix: 'Add a unique constraint, and let the insert decide, with `ON CONFLICT DO NOTHING` or an upsert.',
   },
@@ -321,10 +333,12 @@ export const MISTAKES = {
   },
   ...CLUSTER_MISTAKES,
   'retry-without-idempotence': {
+    harm: 'repeat',
     evidence: 'Records were duplicated or reordered, and a producer without idempotence retries.',
     fix: 'Set `enable.idempotence=true`, with `acks=all` and at most five requests in flight.',
   },
   'at-least-once': {
+    harm: 'repeat',
     evidence: 'A built-in application that commits after its work processed a record twice.',
     fix: 'Make the work idempotent, or store its result and the offset in one transaction.',
   },
@@ -392,6 +406,7 @@ export interface Cause {
 }
 
 export const losesWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistake).harm === 'loss'
+export const repeatsWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistake).harm === 'repeat'
 
 /** A stored report may have a code that no longer exists. Nothing vouches for it as a cause. */
 export const isSymptom = (code: string): boolean =>

@@ -2,7 +2,7 @@
  * Tests the cause of a user's own check. A trial may show a repeated or a lost write that the check does not mind. If
  * a run with the same faults has that damage too and passes, then the damage does not explain the finding.
  */
-import { type Cause, losesWork } from '../../checkers/catalogue/mistakes.ts'
+import { type Cause, losesWork, repeatsWork } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { attemptLog, type ObservedRun, type ServiceAttempt, soleInputOf } from '../story/service/attempt-log.ts'
 import type { AskControl, ObservedControl } from './controls.ts'
@@ -14,6 +14,10 @@ export const passesWith = (hasDamage: (run: ObservedControl) => boolean, control
     const run = control?.({ kind: 'later-operations', which })
     return run?.isValid === true && run.observed !== undefined && hasDamage(run.observed)
   })
+
+/** The control runs without those of `passesWith`, so that no cause is withheld. */
+export const withholdingNothing = (control: AskControl | undefined): AskControl | undefined =>
+  control && (asked => (asked.kind === 'later-operations' ? undefined : control(asked)))
 
 /** Whether a service also passes with the repeated or the missing write that this cause describes. */
 export function isHarmless(cause: Cause, context: DetectorContext): boolean {
@@ -29,6 +33,7 @@ export function isHarmless(cause: Cause, context: DetectorContext): boolean {
       !writesIn(run).some(one => one.writeKind === difference.write.writeKind && isForInput(one))
     return passesWith(lacksWrite, control)
   }
+  if (!repeatsWork(cause)) return false
   const repeatedIn = (run: ObservedRun): string[] =>
     [...groupBy(writesIn(run).filter(isForInput), one => `${one.signature} ${one.contents.join()}`).values()].flatMap(
       ([, second]) => second?.signature ?? [],

@@ -24,17 +24,19 @@ const METADATA_LOG = '__cluster_metadata-0'
 const COMMIT = ['OffsetCommit', 'TxnOffsetCommit']
 const FETCH = ['Fetch', 'ShareFetch']
 /** Maps an operation's `f`, a client's method or an event's code to the Kafka APIs that implement it. */
-const APIS: Readonly<Record<string, readonly string[]>> = {
-  send: ['Produce'],
-  poll: FETCH,
-  acquire: FETCH,
-  commit: [...COMMIT, 'EndTxn'],
-  txn: ['EndTxn'],
-  output: ['Produce', 'EndTxn'],
-  'client-retry': ['Produce'],
-  'service-sent': ['Produce'],
-  'service-commits': COMMIT,
-}
+const APIS: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    send: ['Produce'],
+    poll: FETCH,
+    acquire: FETCH,
+    commit: [...COMMIT, 'EndTxn'],
+    txn: ['EndTxn'],
+    output: ['Produce', 'EndTxn'],
+    'client-retry': ['Produce'],
+    'service-sent': ['Produce'],
+    'service-commits': COMMIT,
+  }),
+)
 /** Maps the event of a request to that of its response. Both have the same `id` in their process. */
 const RESPONSES: Readonly<Partial<Record<TimelineEvent['code'], TimelineEvent['code']>>> = {
   'service-queried': 'service-query-ended',
@@ -48,7 +50,7 @@ export function stepExchange(step: StoryStep, run: Run): StepExchange {
   const { timeline } = run
   const [event, end] = eventsOf(step, timeline)
   // A checker's step is about its operation, and its event may merely have the same time.
-  const isOfOperation = event === undefined || (!step.isAdded && (run.history[step.operation ?? -1]?.f ?? '') in APIS)
+  const isOfOperation = event === undefined || (!step.isAdded && APIS.has(run.history[step.operation ?? -1]?.f ?? ''))
   const requests =
     step.request !== undefined
       ? requestOf(step.request, timeline)
@@ -69,7 +71,7 @@ function heldMessageOf(event: TimelineEvent, request: number | undefined, run: R
   const { peer, lostAt } = heldRequestOf(event, run) ?? {}
   if (peer == null || (request === undefined && lostAt === undefined)) return undefined
   const { host: from, time, row, code } = event
-  return { from, to: peer, api: databaseOn(peer) ?? APIS[code]?.[0] ?? '', time, row }
+  return { from, to: peer, api: databaseOn(peer) ?? APIS.get(code)?.[0] ?? '', time, row }
 }
 
 /** Returns the event of the step's request and that of its response, whichever of the two the step refers to. */
@@ -90,8 +92,8 @@ function eventRequests(step: StoryStep, event: TimelineEvent, end: TimelineEvent
   const isOfStep = (request: number): boolean =>
     code === 'service-queried'
       ? databaseOn(hosts[messages.to[request]!]?.name ?? '') !== undefined
-      : isOf(request, APIS[code === 'call-begun' ? fields.call : code], timeline)
-  if (code === 'service-queried' || code === 'call-begun' || code in APIS) {
+      : isOf(request, APIS.get(code === 'call-begun' ? fields.call : code), timeline)
+  if (code === 'service-queried' || code === 'call-begun' || APIS.has(code)) {
     // A fault may hold a request in its process, until the process ends or the call gives up.
     const stop = events.find(one => one.row > row && one.host === host && one.code === 'process-stopped')
     const until = Math.min(end?.time ?? Infinity, stop?.time ?? Infinity)
@@ -140,13 +142,13 @@ function operationRequests({ operation, code, text }: StoryStep, run: Run): numb
   const id = ids.length === 1 ? ids[0] : ids.find(one => hasName(text, String(one)))
   const exact = typeof id === 'number' ? produceRequestsOf(id, node, timeline, trace) : []
   if (exact.length > 0) return type === 'invoke' ? exact.slice(0, MAX_REQUESTS) : exact.slice(-1)
-  if (APIS[f] === FETCH) return type === 'invoke' ? [] : lastFetch(node, time, run, code !== 'final-read')
+  if (APIS.get(f) === FETCH) return type === 'invoke' ? [] : lastFetch(node, time, run, code !== 'final-read')
   const other =
     type === 'invoke'
       ? history.find(one => one.index > index && one.process === process)
       : history.findLast(one => one.index < index && one.process === process)
   const [from, to] = type === 'invoke' ? [time, other?.time ?? Infinity] : [other?.time ?? time, time]
-  const requests = sentBy(node, from, to, timeline).filter(request => isOf(request, APIS[f], timeline))
+  const requests = sentBy(node, from, to, timeline).filter(request => isOf(request, APIS.get(f), timeline))
   // A producer may have many sends under way, so only the append tells which request has this record.
   if (f === 'send' && requests.length > 1) return appendingRequest(type === 'invoke' ? other : done, timeline)
   return type === 'invoke' ? requests.slice(0, 1) : requests.slice(-1)

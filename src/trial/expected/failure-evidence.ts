@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto'
 import type { Finding } from '../../../checkers/contract.ts'
 import { builtInEvidence } from '../../../checkers/evidence/evidence.ts'
+import { withholdingNothing } from '../../../reports/causes/harmless-damage.ts'
 import { endOfProcess } from '../../../reports/causes/process-ends.ts'
 import { impossibleOperation } from '../../../reports/history/cycle-story.ts'
 import { attemptLog, mayBelongTo } from '../../../reports/story/service/attempt-log.ts'
@@ -62,9 +63,13 @@ export function statedEvidence(finding: Finding, history: History): readonly Fai
   ].reduce(combined, [{ anomaly }])
 }
 
-/** Adds the cause of this very finding. It needs no reference run, which a recording could not make. */
+/**
+ * Adds the cause of this very finding. It needs no reference run, which a recording could not make. A cause that a
+ * report withholds counts too: whether a control run passes differs from seed to seed, and an entry must not.
+ */
 export function evidenceIn(finding: Finding, seen: SeenRun, workload: Workload): readonly FailureEvidence[] {
-  const codes = explain(finding, { ...seen, references: [] }, workload).causes.map(({ cause }) => cause.code)
+  const run = { ...seen, references: [], control: withholdingNothing(seen.control) }
+  const codes = explain(finding, run, workload).causes.map(({ cause }) => cause.code)
   const why = codes.length > 0 ? each('cause', codes) : each('after', [disturbanceOf(finding, seen)])
   return combined(statedEvidence(finding, seen.history), why)
 }

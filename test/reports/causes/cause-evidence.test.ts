@@ -1,5 +1,8 @@
 /** Tests causes whose evidence is not a record id in a request's body: values, headers and control runs. */
 import { describe, expect, it } from 'vitest'
+import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
+import type { DetectorContext } from '../../../reports/causes/detector.ts'
+import { isHarmless, withholdingNothing } from '../../../reports/causes/harmless-damage.ts'
 import type { AskControl } from '../../../reports/causes/controls.ts'
 import type { SentInput } from '../../../reports/story/input-steps.ts'
 import { attemptLog, soleInputOf } from '../../../reports/story/service/attempt-log.ts'
@@ -284,10 +287,16 @@ it("a service's repeated write is no cause of a user's own check if a passing ru
   const once = [...delivered, bill]
   const twice = [...once, ...crash, read(), bill, commit]
   const finding = { anomaly: 'billed-twice', title: `Order ${ID} is billed twice.`, evidence: null, isBuiltIn: false }
-  const causesBeside = (passing: readonly Step[]) => {
+  const controlOf = (passing: readonly Step[]): AskControl => {
     const observed = { ...runOf(passing), plan: SMALL, history: [], inputs: [] }
-    const control: AskControl = () => ({ ...controlRun(passing), isValid: true, observed })
-    return explain(finding, twice, { control }).causes.map(({ code }) => code)
+    return () => ({ ...controlRun(passing), isValid: true, observed })
   }
-  expect([causesBeside(once), causesBeside(twice)]).toEqual([['not-idempotent'], []])
+  const causesWith = (control?: AskControl) => explain(finding, twice, { control }).causes.map(({ code }) => code)
+  expect([causesWith(controlOf(once)), causesWith(controlOf(twice))]).toEqual([['not-idempotent'], []])
+  // An entry of `expectedFailures` still names it.
+  expect(causesWith(withholdingNothing(controlOf(twice)))).toEqual(['not-idempotent'])
+  // A harmless repeat says nothing about a cause with other damage.
+  const context = { ...runOf(twice), control: controlOf(twice) } as Partial<DetectorContext> as DetectorContext
+  const codes = ['not-idempotent', 'key-in-parallel'] as const
+  expect(codes.map(code => isHarmless(causeOf(code, '', { id: ID }), context))).toEqual([true, false])
 })

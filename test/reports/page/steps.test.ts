@@ -6,7 +6,7 @@ import { messageBodies } from '../../../reports/page/message-body.ts'
 import { reproduceHtml } from '../../../reports/page/sections/reproduce-html.ts'
 import { referenceHtml } from '../../../reports/page/sections/side-by-side-html.ts'
 import { stepExchange } from '../../../reports/page/step-exchange.ts'
-import { stepAt } from '../../../reports/story/story.ts'
+import { stepAt, untimedStep } from '../../../reports/story/story.ts'
 import { whyLines } from '../../../reports/text/why-lines.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { reproduceLines } from '../../../src/replay/reproduce-lines.ts'
@@ -70,6 +70,13 @@ it('follows a statement to a fault that begins before its response', () => {
   const story = [...run.story, stepAt({ code: 'event' }, '', stop, run.timeline.events[stop]!)]
   const causes = stepCauses(story, { ...run, timeline: { ...run.timeline, faults: [fault] } })
   expect(whyChain(causes, 1)).toEqual({ numbers: [1, 2], ending: 'It goes back to the fault in step 2.' })
+})
+
+it.each(['valueOf', 'toString', 'constructor'])('finds no request for an operation named %s', f => {
+  const run = runOf(new ServiceTrace().write(1_000, 'client-3', 'orders', 0, '{}'))
+  const history = [{ index: 0, type: 'invoke', process: 0, node: 'client-3', f, value: null, time: 0 }] as const
+  const step = { ...untimedStep({ code: 'event' }, f), operation: 0 }
+  expect(stepExchange(step, { ...run, history })).toEqual({ messages: [] })
 })
 
 it('says that a step needed no fault only if none had begun', () => {
