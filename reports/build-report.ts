@@ -30,7 +30,7 @@ import {
   type StorySection,
   type VerdictSection,
 } from './report-model.ts'
-import { isLossOfPowerFailure } from './story/fault-details.ts'
+import { isDetailOfFault } from './story/fault-details.ts'
 import { keyEvents } from './story/key-events.ts'
 import { acceptingSetting, isUserAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
@@ -276,7 +276,7 @@ function storySection({ before, after, executions, cutShort, remaining, removed 
       kind: element.kind,
       text,
       without,
-      ...(element.kind === 'choice' && isLossOfPowerFailure(element.key) && { isDetail: true as const }),
+      ...(isDetailOfFault(element) && { isDetail: true as const }),
     })),
     removed,
   }

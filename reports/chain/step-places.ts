@@ -1,5 +1,6 @@
 /** Finds where in the trace each step of a story lies: its events, or else its host at its time. */
 import type { FindingRun } from '../story/checker-steps.ts'
+import { stopAfter } from '../story/events-at.ts'
 import { heldRequestOf } from '../story/held-request.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { TracePlace, TracePoint } from '../trace/happened-before.ts'
@@ -55,10 +56,10 @@ const pointOf = ({ host, row }: TimelineEvent): TracePoint => ({ host, row })
 /** A request is over with its response. A statement without one waits as long as its process runs. */
 function outcomeOf({ end }: StoryStep, event: TimelineEvent, run: FindingRun): TracePoint[] {
   const { events } = run.timeline
-  const { host, row, code } = event
+  const { host, code } = event
   if (end !== undefined) return [pointOf(events[end]!)]
   if (code !== 'service-queried' || heldRequestOf(event, run)?.lostAt !== undefined) return []
-  const stop = events.find(one => one.row > row && one.host === host && one.code === 'process-stopped')
+  const stop = stopAfter(event, events)
   return [{ host, row: stop?.row ?? run.trace.length - 1 }]
 }
 

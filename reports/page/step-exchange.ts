@@ -3,7 +3,7 @@ import { databaseOn } from '../../src/config/databases.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { requestEventOf } from '../chain/step-places.ts'
-import { eventAt } from '../story/events-at.ts'
+import { eventAt, stopAfter } from '../story/events-at.ts'
 import { heldRequestOf } from '../story/held-request.ts'
 import { leaderAppends } from '../story/cluster/leader-appends.ts'
 import type { StoryStep } from '../story/story.ts'
@@ -95,7 +95,7 @@ function eventRequests(step: StoryStep, event: TimelineEvent, end: TimelineEvent
       : isOf(request, APIS.get(code === 'call-begun' ? fields.call : code), timeline)
   if (code === 'service-queried' || code === 'call-begun' || APIS.has(code)) {
     // A fault may hold a request in its process, until the process ends or the call gives up.
-    const stop = events.find(one => one.row > row && one.host === host && one.code === 'process-stopped')
+    const stop = stopAfter(event, events)
     const until = Math.min(end?.time ?? Infinity, stop?.time ?? Infinity)
     const later = sentBy(host, time, until, timeline).filter(one => messages.row[one]! > row && isOfStep(one))
     const caused = later.filter(request => trace.at(messages.row[request]!).cause === row)

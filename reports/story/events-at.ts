@@ -20,6 +20,10 @@ export function eventsAt(events: readonly TimelineEvent[], time: number): number
   return indices
 }
 
+/** Returns the next end of a process on the host of this event. */
+export const stopAfter = ({ host, row }: TimelineEvent, events: readonly TimelineEvent[]): TimelineEvent | undefined =>
+  events.find(one => one.row > row && one.host === host && one.code === 'process-stopped')
+
 interface WantedEvent {
   readonly kind: TimelineEvent['kind']
   readonly partition: string

@@ -1,9 +1,14 @@
 /** Tells a fault once, and before the loss that it causes in the same instant. */
+import type { Element } from '../../src/plan/shrink/elements.ts'
 import type { FindingRun } from './checker-steps.ts'
 import type { StoryStep } from './story.ts'
 
 /** @param key of a random event (src/simulator/kernel/choices.ts) */
-export const isLossOfPowerFailure = (key: string): boolean => key.startsWith('lossy:')
+const isLossOfPowerFailure = (key: string): boolean => key.startsWith('lossy:')
+
+/** What a power failure loses is a part of that fault, and no second one. */
+export const isDetailOfFault = (element: Element): boolean =>
+  element.kind === 'choice' && isLossOfPowerFailure(element.key)
 
 export function withFaultsInOrder(story: readonly StoryStep[], run: FindingRun): StoryStep[] {
   const steps = withoutDetails(story, run)

@@ -4,7 +4,7 @@
  */
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { eventsAt } from './events-at.ts'
+import { eventsAt, stopAfter } from './events-at.ts'
 
 interface HeldRequest {
   /** The id of the hold among the faults. */
@@ -33,7 +33,7 @@ export function heldRequestOf(
     const isOfRequest = code === 'service-queried' ? pointRow === row + 1 : row === hold.row + 1
     if (!isOfRequest || !point.event.names.every(name => name.startsWith('before '))) continue
     const until = faults.findLast(({ id, from }) => id === hold.fields.id && from === time)?.to ?? Infinity
-    const stop = events.find(one => one.row > row && one.host === host && one.code === 'process-stopped')
+    const stop = stopAfter(request, events)
     return { hold: hold.fields.id, peer: point.event.peer, lostAt: stop && stop.time <= until ? stop.time : undefined }
   }
   return undefined

@@ -32,14 +32,11 @@ export function shortened(all: readonly RankedAction[], run: UserRun): { shown: 
   const whole = folded(all, repeats, count => `${count} times in all`)
   if (whole.length <= MAX_STORY_STEPS) return { shown: whole, omitted: 0 }
 
-  // The finding's own steps are folded among themselves, and only if they alone are too many.
-  const keepsOwn = whole.filter(isOwn).length < MAX_STORY_STEPS
   const ownRepeats = new Set([...repeats.values()].filter(same => same.some(isOwn)))
   const likenessOf = likenessIn(run)
   const kindOf = (action: RankedAction): unknown => {
     const same = repeats.get(action)!
-    if (!ownRepeats.has(same)) return likenessOf(action)
-    return keepsOwn ? same : `own ${likenessOf(action)}`
+    return ownRepeats.has(same) ? same : likenessOf(action)
   }
   const alike = folded(all, groupsOf(all, kindOf, run), (count, [first, ...others]) =>
     others.every(one => repeats.get(one) === repeats.get(first!))
@@ -80,7 +77,10 @@ function likenessIn(run: UserRun): (action: Action) => string {
   }
 }
 
-/** Of a group of more than two actions, only the first and the last stay, and those that are required. */
+/**
+ * Of a group of more than two actions, the first and the last stay, and those that are required. So does the last one
+ * of each rank that gets a mark, because no action of another rank can stand for it.
+ */
 function folded(
   all: readonly RankedAction[],
   groups: Groups,
@@ -89,10 +89,12 @@ function folded(
   return all.flatMap(action => {
     const same = groups.get(action)!
     if (same.length <= 2 || action === same[0]) return action
-    if (action !== same.at(-1)) return action.rank === Rank.Required ? action : []
+    if (action !== same.at(-1)) {
+      const isLastOfRank = action.rank >= Rank.Related && action === same.findLast(({ rank }) => rank >= action.rank)
+      return action.rank === Rank.Required || isLastOfRank ? action : []
+    }
     const text = `${action.step.text.replace(/\.$/, '')} (${noteOf(same.length, same)}).`
-    const rank = same.slice(1).reduce((most, one) => Math.max(most, Math.min(one.rank, Rank.Own)), action.rank)
-    return { ...action, step: { ...action.step, text }, rank }
+    return { ...action, step: { ...action.step, text } }
   })
 }
 

@@ -10,6 +10,8 @@ import { CHECK_FAILED } from '../../checkers/check-failed.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Plan } from '../plan/plan.ts'
+import type { Element } from '../plan/shrink/elements.ts'
+import { DISTURBANCES } from '../plan/shrink/shrink.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'
 import { hasStoredInput, storedInputOf } from '../config/input.ts'
 
@@ -95,6 +97,16 @@ const hasFaults = ({ faults, choices, nemesis }: Plan): boolean =>
   (nemesis !== undefined && nemesis.only?.length !== 0) ||
   choices.mode === 'drawn' ||
   choices.fired.length > 0
+
+/** Why a smaller plan was rejected. `unclear`: its run has ended with an error, or has the finding all the same. */
+export type Rejection = 'gone' | 'no verdict' | 'unclear'
+
+export const rejectionOf = (run: TrialResult | undefined, same: Finding | undefined): Rejection =>
+  run === undefined || same !== undefined ? 'unclear' : run.verdict === 'unknown' ? 'no verdict' : 'gone'
+
+/** Whether the failure is shown to need the removed element. Without an operation, nothing may be left to check. */
+export const showsNeed = (rejection: Rejection | undefined, { kind }: Element): boolean =>
+  rejection === 'gone' || (rejection === 'no verdict' && !DISTURBANCES.includes(kind))
 
 type Run = (plan: Plan) => Promise<TrialResult | undefined>
 

@@ -71,7 +71,7 @@ function retryStorySteps(append: Append, timeline: Timeline, trace: ColumnarTrac
   const previous = requests[requests.indexOf(request!) - 1]
   if (previous === undefined) return []
   const time = messages.sentAt[request!]!
-  const error = errorOfProduce(previous, partition, time, timeline, trace)
+  const error = errorOfProduce(previous, id, time, timeline, trace)
   const why = error === 0 ? '' : `, after ${error === undefined ? 'no response' : errorName(error)}`
   const text = `${host} sends record ${id} again, to ${leader}${why}.`
   return [

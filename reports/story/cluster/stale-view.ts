@@ -8,7 +8,7 @@ import { appendStoryStep, leaderAppends } from './leader-appends.ts'
 
 const LONGEST_RECORD = 60
 
-export function staleViewStorySteps(steps: readonly StoryStep[], { history, timeline }: StoryRun): StoryStep[] {
+export function staleViewStorySteps(steps: readonly StoryStep[], { history, timeline, trace }: StoryRun): StoryStep[] {
   const told = steps.flatMap(({ isAdded, operation, time }) => {
     const invoked = history[operation ?? -1]
     return isAdded || invoked === undefined || time === null ? [] : { invoked, time }
@@ -34,7 +34,7 @@ export function staleViewStorySteps(steps: readonly StoryStep[], { history, time
   const { partition, offset } = append
   const polls = history.filter(({ f, node, time }) => f === 'poll' && node === host && time <= read.time)
   if (polls.length === 0 || polls.some(poll => hasPolled(poll, partition, offset))) return []
-  const request = heldFetchOf(host, read.time, timeline)
+  const request = heldFetchOf(host, read.time, timeline, trace)
   const why = request === undefined ? '' : ', because a fault holds up its Fetch'
   const text = `${host} has not fetched offset ${offset} of ${partition} yet${why}. Its view lacks that record.`
   return [

@@ -115,7 +115,7 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, command: Command, o
   const { report, model, isKept, write } = prepareReport(run, flags.out, { trace: true })
   printVerdict(model, report, output)
   // `without`: the result of the trial without this element. If it passes, the failure needs the element.
-  for (const { text, without } of output.verbose ? labelled(failure.remaining, model.hostLabels) : [])
+  for (const { text, without } of output.verbose ? labelled(model.story.remaining, model.hostLabels) : [])
     output.note(`  ${without === 'passes' ? 'needed' : without}: ${text}`)
   output.note()
   output.note(summaryOf(failure))

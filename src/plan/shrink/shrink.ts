@@ -108,7 +108,7 @@ function remainingOf(shrinking: ShrinkingPlan): RemainingElement[] {
     .flatMap((element, index): RemainingElement[] => {
       if (!shrinking.kept[index]) return []
       const text = describeElement(shrinking.original, element)
-      return [{ element, text, without: shrinking.isNeeded(index) ? 'passes' : 'not tested' }]
+      return [{ element, text, without: shrinking.passesWithout(index) ? 'passes' : 'not tested' }]
     })
     .sort(({ element: a }, { element: b }) => LISTED.indexOf(a.kind) - LISTED.indexOf(b.kind) || idOf(a) - idOf(b))
 }

@@ -10,6 +10,11 @@ export interface ShrinkOptions {
   readonly budget: number
   /** True when this candidate still shows the same anomaly under the same guarantee. */
   readonly fails: (candidate: Plan) => boolean | Promise<boolean>
+  /**
+   * Whether the candidate that `fails` has just rejected has run to its end without the failure. It may also have been
+   * rejected for an error, or for a new anomaly beside the failure. By default it has.
+   */
+  readonly isGoneWithout?: (removed: Element) => boolean
   /** Returns how many extra executions the last call of `fails` has used. */
   readonly extraExecutions?: () => number
   /** Called before each execution. If it returns true, shrinking stops with the smallest plan so far. */
@@ -38,8 +43,8 @@ export class ShrinkingPlan {
   /** Number of elements of the smallest failing plan. */
   private size: number
   private readonly isRemovable: readonly boolean[]
-  /** Elements without which the current plan passes. */
-  private readonly needed = new Set<number>()
+  /** Elements that cannot be removed from the current plan, and whether a run has shown the failure to be gone. */
+  private readonly needed = new Map<number, boolean>()
 
   constructor(plan: Plan, options: ShrinkOptions) {
     this.original = plan
@@ -64,6 +69,10 @@ export class ShrinkingPlan {
 
   isNeeded(index: number): boolean {
     return this.needed.has(index)
+  }
+
+  passesWithout(index: number): boolean {
+    return this.needed.get(index) === true
   }
 
   /** Indices of the elements of these kinds that are left. */
@@ -107,7 +116,8 @@ export class ShrinkingPlan {
     const isUnchanged = restored.length === 0 && size === this.size
     if (!isUnchanged) {
       if (!(await this.fails(withDraw(smaller, draw)))) {
-        if (removed.length === 1 && draw === this.draw) this.needed.add(removed[0]!)
+        if (removed.length === 1 && draw === this.draw)
+          this.needed.set(removed[0]!, this.options.isGoneWithout?.(this.elements[removed[0]!]!) ?? true)
         return false
       }
       this.draw = draw

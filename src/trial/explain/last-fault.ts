@@ -1,5 +1,6 @@
 /** Tests whether the failure of a suite needs the only fault that shrinking has left. */
 import type { Finding } from '../../../checkers/contract.ts'
+import { isDetailOfFault } from '../../../reports/story/fault-details.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { RemainingElement } from '../../plan/shrink/shrink.ts'
@@ -17,7 +18,9 @@ export async function withLastFaultTested(
   failed: ControlledTrial & { readonly finding: Finding | undefined; readonly workload: Workload },
 ): Promise<readonly RemainingElement[]> {
   const { plan, finding, workload } = failed
-  const [last, other] = remaining.filter(({ element }) => element.kind === 'fault' || element.kind === 'choice')
+  const [last, other] = remaining.filter(
+    ({ element }) => element.kind === 'fault' || (element.kind === 'choice' && !isDetailOfFault(element)),
+  )
   const addsOperations = plan.conditions === undefined && plan.operations.some(one => one.f === 'run' && one.recovers)
   if (last?.without !== 'passes' || other !== undefined || finding === undefined || !addsOperations) return remaining
   // A plan whose faults have no effect gives late work the same time to finish.

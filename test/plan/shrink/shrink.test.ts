@@ -191,6 +191,15 @@ describe('shrinking', () => {
     ])
   })
 
+  it('says that a plan passes without an element only if a run has shown it', async () => {
+    const { remaining } = await shrink(SMALL, {
+      budget: 1_000,
+      fails: needing({ operations: [1], faults: [1], hosts: ['broker-1', 'broker-2'] }),
+      isGoneWithout: ({ kind }) => kind !== 'fault',
+    })
+    expect(remaining.slice(0, 2).map(({ without }) => without)).toEqual(['passes', 'not tested'])
+  })
+
   it('ends where no single element can go, even if the predicate is not monotone', async () => {
     // Fails with both faults or with neither, and with an even number of operations.
     const fails = (plan: Plan): boolean =>
