@@ -31,6 +31,7 @@ import {
   type VerdictSection,
 } from './report-model.ts'
 import { isDetailOfFault } from './story/fault-details.ts'
+import { isFaultStep } from './story/fault-steps.ts'
 import { keyEvents } from './story/key-events.ts'
 import { acceptingSetting, isUserAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
@@ -207,6 +208,7 @@ function reportStep(step: StoryStep, timeline: Timeline): ReportStep {
     ...(isAdded ? { isAdded } : {}),
     ...(isDecisive && { isDecisive }),
     ...(isOnChain && { isOnChain }),
+    ...(isFaultStep(step, timeline) && { isFault: true }),
   }
 }
 

@@ -30,6 +30,8 @@ export interface ReportStep {
   readonly isDecisive?: true
   /** Marks a step of the chain of effects that leads to the finding. */
   readonly isOnChain?: true
+  /** The step tells a fault. */
+  readonly isFault?: true
   /** Absent if the stored report lacks it, since only a run can tell. */
   readonly why?: StepCauses
 }

@@ -2,9 +2,18 @@
 import type { Json, Operation } from '../../src/history/operation.ts'
 import type { UserPart } from './page-data.ts'
 
+function isMicroOperation(one: Json): boolean {
+  const [f, place] = Array.isArray(one) ? one : []
+  return f === 'send' || (f === 'poll' && Object.values(place ?? {}).every(Array.isArray))
+}
+
+/** A suite may also call an operation `send` or `poll`, with any value. */
+const isOfLog = ({ f, value }: Operation): boolean =>
+  (f === 'send' || f === 'poll') && Array.isArray(value) && value.every(isMicroOperation)
+
 /** Replaces each record value of a send or poll, which is the id of an operation in the plan. */
 export function withRecordNames(operation: Operation, nameOf: (id: number) => Json): Operation {
-  if ((operation.f !== 'send' && operation.f !== 'poll') || !Array.isArray(operation.value)) return operation
+  if (!isOfLog(operation)) return operation
   // A record is represented as either `id` or `[offset, id]`.
   const moved = (record: Json): Json =>
     typeof record === 'number' ? nameOf(record) : Array.isArray(record) ? [record[0], moved(record[1])] : record
@@ -28,9 +37,9 @@ export function idsByOffset(history: Iterable<Operation>): UserPart['ids'] {
     ids.set(partition, known)
     known[offset] = known[offset] === undefined || known[offset] === id ? id : null
   }
-  for (const { type, f, value } of history) {
-    if (type !== 'ok' || (f !== 'send' && f !== 'poll') || !Array.isArray(value)) continue
-    for (const [kind, place, record] of value as readonly (readonly Json[])[]) {
+  for (const operation of history) {
+    if (operation.type !== 'ok' || !isOfLog(operation)) continue
+    for (const [kind, place, record] of operation.value as readonly (readonly Json[])[]) {
       if (kind === 'send') add(String(place), record)
       else
         for (const [partition, records] of Object.entries((place ?? {}) as Readonly<Record<string, readonly Json[]>>))

@@ -70,7 +70,7 @@ export function riskStoryLines(model: ReportModel): string[] {
   return [...storyLines(verdict.whatHappened), ...causeLines(verdict.causes, false)].map(plainText)
 }
 
-const isFault = ({ text }: ReportStep): boolean => text.startsWith('Fault: ')
+const isFault = (step: ReportStep): boolean => step.isFault === true
 
 /** A mark says nothing if every step has it, or if only the faults lack it and none of them was tested. */
 function isMarked({ isOnChain }: ReportStep, steps: readonly ReportStep[]): boolean {

@@ -26,7 +26,7 @@ describe('the terminal digest', () => {
   describe('of a failure whose story has its fault, and whose cause is known', () => {
     const verdict = {
       ...model().verdict,
-      whatHappened: [{ text: 'Fault: a crash.' }],
+      whatHappened: [{ text: 'Fault: a crash.', isFault: true as const }],
       causes: [causeOf('commit-before-work', 'cause', {})],
       accept: '',
       notes: ['note'],
@@ -187,9 +187,10 @@ describe('JUnit XML', () => {
 })
 
 it('marks the steps that concern the finding, unless all do', () => {
-  const linesOf = (...whatHappened: { text: string; isOnChain?: true }[]) =>
+  const linesOf = (...whatHappened: { text: string; isOnChain?: true; isFault?: true }[]) =>
     terminalDigest({ ...model(), verdict: { ...model().verdict, whatHappened } }, 'a.html').match(/^.*\. x$/gm)
   expect(linesOf({ text: 'x' }, { text: 'x', isOnChain: true })).toEqual(['  1. x', '> 2. x'])
   expect(linesOf({ text: 'x', isOnChain: true })).toEqual(['  1. x'])
-  expect(linesOf({ text: 'Fault: y' }, { text: 'x', isOnChain: true })).toEqual(['  2. x'])
+  expect(linesOf({ text: 'y', isFault: true }, { text: 'x', isOnChain: true })).toEqual(['  2. x'])
+  expect(linesOf({ text: 'Fault: y' }, { text: 'x', isOnChain: true })).toEqual(['> 2. x'])
 })

@@ -62,6 +62,14 @@ it('names records by their ids', () => {
   })
 })
 
+it.each([7, null, 'ab', { to: 1 }, ['a', { to: 1 }]].map((one): [Json] => [one as Json]))(
+  "leaves a suite's own send alone",
+  one => {
+    const send: Operation = { index: 0, time: 0, process: 0, type: 'ok', f: 'send', value: [one] }
+    expect([withRecordNames(send, String), idsByOffset([send])]).toEqual([send, {}])
+  },
+)
+
 it('folds replicas and quorum unless the story has them', () => {
   const timeline = {
     hosts: [
