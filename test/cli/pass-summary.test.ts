@@ -120,7 +120,7 @@ it('the built-in workloads pass within eight lines, and name the faults and the 
   const screen = screenOf({}, { properties, known, workloads: Object.fromEntries(names.map(name => [name, totals])) })
   expect(screen.length).toBeLessThanOrEqual(7)
   expect(textOf(screen)).toMatch(
-    new RegExp(`under ${2 * names.length} crashes.*not tested ${idle}.*clock faults.*20742`),
+    new RegExp(`under ${2 * names.length} crashes.*not tested ${idle}.*clock faults.*a known Kafka issue in 1 trial`),
   )
   expect(textOf(screen)).not.toMatch(OUR_TERMS)
 })
