@@ -20,7 +20,7 @@ import {
   type ShrunkFailure,
   unshrunk,
 } from './shrink-failure.ts'
-import { explicitPlanOf, omittedFaults, plansWithOwnEntity, startingPlans } from './starting-plans.ts'
+import { explicitPlanOf, omittedFaults, startingPlans } from './starting-plans.ts'
 import type { TrialResult } from './trial-result.ts'
 
 /** So many executions of a budget are kept for wrong clocks, and at most a quarter of it. */
@@ -84,7 +84,6 @@ async function shrinkPlan(failed: FailedTrial, options: ShrinkFailureOptions): P
     const isNarrowed = await search.narrow()
     const fails: Fails = async parts => (isNarrowed || partsOf(parts).length > 0) && search.failsUnder(parts)
     await smallestValues(await neededParts(search.smallest.plan, fails), fails)
-    if (isNarrowed) await search.tryOwnEntities()
   }
   const { smallest: start, executions: spent } = search
   const shrunk = await shrinkFailure(
@@ -149,11 +148,6 @@ class InputSearch {
     if (starts.length === 0 || this.options.shrinkBudget < LEAST_TO_NARROW) return false
     await sameFailure.begin(whole)
     return this.takeFirst(sameFailure.needsFaults ? starts : starts.map(withoutFaults))
-  }
-
-  async tryOwnEntities(): Promise<void> {
-    const { plan, workload } = this.smallest
-    if (plan.variant !== undefined) await this.takeFirst(plansWithOwnEntity(plan, workload))
   }
 
   private async takeFirst(plans: readonly Plan[]): Promise<boolean> {

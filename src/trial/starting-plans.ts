@@ -3,9 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, callEvidenceOf, evidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { inVariant } from '../../workloads/in-variant.ts'
 import { invocationOf } from '../../workloads/user/operations/generate.ts'
-import { inputGroups, isEntityStep, isInputOperation, isSentInput } from '../config/input.ts'
 import { describeFault } from '../nemesis/describe-fault.ts'
 import { withoutHolds } from '../nemesis/holds.ts'
 import type { PlanOperation } from '../config/workload.ts'
@@ -14,7 +12,6 @@ import type { Plan } from '../plan/plan.ts'
 import { focusedPlans } from '../plan/shrink/focused-plans.ts'
 import { laggingPlans } from '../plan/shrink/lagging-plans.ts'
 import type { TrialResult } from './trial-result.ts'
-import { baselinePlan } from './users/control-runs.ts'
 import { isService } from '../config/workload-kind.ts'
 
 interface Failure {
@@ -42,31 +39,6 @@ export function startingPlans(plan: Plan, { workload, result, finding }: Failure
       skippedFaults: idsOf(result.skippedFaults),
     }),
   )
-}
-
-/** So many operations are generated to find the entities of a definition, and so many kinds of entity are tried. */
-const OWN_INPUT = { operations: 40, entities: 3 }
-
-/**
- * Plans in which one entity of the definition takes the place of the input that a variant has made up. Its steps are
- * sent together, when the first input of the plan was.
- */
-export function plansWithOwnEntity({ variant: _, ...plan }: Plan, workload: Workload): Plan[] {
-  const first = plan.operations.find(isSentInput)
-  const others = plan.operations.filter(operation => !isSentInput(operation))
-  if (first === undefined || others.some(isInputOperation)) return []
-  const own = baselinePlan(inVariant(workload, undefined), OWN_INPUT.operations)
-  const fitting = inputGroups(own.operations.filter(isEntityStep)).filter(steps =>
-    steps.every(step => others.every(({ id }) => id !== step.id)),
-  )
-  const kinds = new Map(fitting.map(steps => [steps[0]!.input!.entity!.name, steps]))
-  return [...kinds.values()].slice(0, OWN_INPUT.entities).map(steps => {
-    const senders = own.clients.filter(
-      ({ host }) => steps.some(({ client }) => client === host) && plan.clients.every(one => one.host !== host),
-    )
-    const operations = [...others, ...steps.map(step => ({ ...step, at: first.at }))].sort((a, b) => a.at - b.at)
-    return { ...plan, clients: [...plan.clients, ...senders], operations }
-  })
 }
 
 /** The faults that a starting plan has left out, in words. */

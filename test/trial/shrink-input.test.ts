@@ -2,12 +2,10 @@
 import { resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
-import { isInputOperation, isSingleSend } from '../../src/config/input.ts'
+import { isInputOperation } from '../../src/config/input.ts'
 import { defineService } from '../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import type { Plan } from '../../src/plan/plan.ts'
 import { scenarioOf } from '../../src/plan/sweep/scenario.ts'
-import { operationIdOf } from '../../src/service/definition/variants/mixed-ids.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { keepsFailure } from '../../src/trial/same-failure.ts'
 import { shrinkWithConditions } from '../../src/trial/shrink-conditions.ts'
@@ -67,29 +65,14 @@ it('a stale status stays that status, and is shown with an entity of the samples
     conditions: { keyBursts: 6, jitter: 20 },
     variant: 'mixed:shared:value.runId',
   }
-  const shrunkOf = async (plan: Plan) => {
-    const result = await runTrial(plan, workload, {})
-    const finding = firstBad(result)!
-    expect(finding.title).toMatch(/is started, expected succeeded/)
-    const shrunk = await shrinkWithConditions({ plan, workload, result, finding }, { shrinkBudget: 100 })
-    expect(shrunk.finding.title).toMatch(/is started, expected succeeded/)
-    expect([shrunk.plan.variant, shrunk.plan.conditions]).toEqual([undefined, undefined])
-    const entities = shrunk.plan.operations.filter(isInputOperation).map(({ input }) => input?.entity?.name)
-    expect(entities).toEqual(['good', 'good'])
-    return shrunk
-  }
-  const generated = await planOfSeed('2d2tsec6or', options, workload)
-  const { plan, before } = await shrunkOf(generated)
-  expect(before.operations).toBeGreaterThan(50)
-
-  // In the variant, the first two steps of this entity are `started` and `succeeded`. The third send is of another.
-  const send = generated.operations.find(isSingleSend)!
-  const positions = [
-    { entity: 12, step: 0 },
-    { entity: 12, step: 1 },
-    { entity: 13, step: 0 },
-  ]
-  const madeUp = positions.map(position => ({ ...send, at: 0, partition: 0, id: operationIdOf(position) }))
-  const operations = [...plan.operations.filter(one => !isInputOperation(one)), ...madeUp]
-  await shrunkOf({ ...plan, clients: generated.clients, variant: options.variant, operations })
+  const plan = await planOfSeed('2d2tsec6or', options, workload)
+  const result = await runTrial(plan, workload, {})
+  const finding = firstBad(result)!
+  expect(finding.title).toMatch(/is started, expected succeeded/)
+  const shrunk = await shrinkWithConditions({ plan, workload, result, finding }, { shrinkBudget: 100 })
+  expect(shrunk.finding.title).toMatch(/is started, expected succeeded/)
+  expect([shrunk.plan.variant, shrunk.plan.conditions]).toEqual([undefined, undefined])
+  const entities = shrunk.plan.operations.filter(isInputOperation).map(({ input }) => input?.entity?.name)
+  expect(entities).toEqual(['good', 'good'])
+  expect(shrunk.before.operations).toBeGreaterThan(50)
 })
