@@ -7,6 +7,7 @@ import { isUserPath } from '../../../workloads/user/scripts/user-place.ts'
 import type { RewriterOf } from '../../service/hosting/probe.ts'
 import { type Foreign, ofClassValidator } from './complaints.ts'
 import { instrument, WATCHER } from './instrument.ts'
+import { takeOverRecords } from './rdkafka-consumers.ts'
 import type { Watcher } from './watcher.ts'
 
 /** The global by which rewritten packages find `Libraries`. */
@@ -40,6 +41,14 @@ const REWRITES: readonly (readonly [RegExp, (source: string) => string])[] = [
   ],
   [/\/kafkajs\/src\/index\.js$/, source => `${source}\n;${LIBRARIES}.kafkajs(module.exports);${SET_EXIT}`],
   [
+    /\/@confluentinc\/kafka-javascript\/lib\/kafkajs\/_kafka\.js$/,
+    source => `${source}\n;${LIBRARIES}.kafkajs(module.exports.Kafka);${SET_EXIT}`,
+  ],
+  [
+    /\/(?:@confluentinc\/kafka-javascript|node-rdkafka)\/lib\/kafka-consumer\.js$/,
+    source => `${source}\n;${LIBRARIES}.rdkafka(module.exports);${SET_EXIT}`,
+  ],
+  [
     /\/@platformatic\/kafka\/dist\/clients\/consumer\/messages-stream\.js$/,
     source =>
       source.replace(
@@ -65,6 +74,8 @@ export class Libraries {
   /** Ends the process of the service. A patched Kafka client sets this function. */
   exit = (): void => {}
   private readonly handlers: Handler[] = []
+  /** Confluent's KafkaJS-style consumer has one with the callback API inside, which must get no records. */
+  private readonly styles = new Set<'kafkajs'>()
 
   add(handler: Handler): void {
     this.handlers.push(handler)
@@ -75,9 +86,10 @@ export class Libraries {
   }
 
   kafkajs({ prototype }: Foreign): void {
-    const { handlers } = this
+    const { handlers, styles } = this
     const { consumer: make } = prototype
     prototype.consumer = function (...given: readonly unknown[]) {
+      styles.add('kafkajs')
       const consumer = make.apply(this, given)
       const { subscribe, run } = consumer
       const topics: (string | RegExp)[] = []
@@ -87,16 +99,25 @@ export class Libraries {
         seek() {},
         subscribe(options: Foreign) {
           topics.push(...(options.topics ?? [options.topic]))
-          return subscribe(options)
+          return subscribe.call(consumer, options)
         },
         async run(options: Foreign = {}) {
           // Only replies from the broker get through, since a handler may send a request and wait for the reply.
           const eachMessage = async (given: Foreign): Promise<unknown> =>
             given.message.headers?.kafka_correlationId && options.eachMessage?.(given)
-          await run({ eachMessage })
+          await run.call(consumer, { eachMessage })
           handlers.push({ topics, handle: (record, watcher) => giveToKafkajs(options, record, watcher) })
         },
       })
+    }
+  }
+
+  rdkafka({ prototype }: Foreign): void {
+    const { handlers, styles } = this
+    const { subscribe } = prototype
+    prototype.subscribe = function (topics: Handler['topics']) {
+      if (!styles.has('kafkajs')) handlers.push({ topics, handle: (this.$probe ??= takeOverRecords(this._client)) })
+      return subscribe.call(this, topics)
     }
   }
 
