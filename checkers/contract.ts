@@ -175,6 +175,8 @@ export interface CheckResult {
   readonly sentWrites?: readonly SentWrite[]
   /** Only of services: the verdict depends on the role of this sink, which the definition does not state. */
   readonly sinkWithoutRole?: string
+  /** With `sinkWithoutRole`: the first step that no exemption excuses. */
+  readonly unexplainedId?: number
   /** With the verdict `unknown`: its reason does not depend on faults, so further trials would show nothing. */
   readonly isHopeless?: true
   /** Only of services: the line of the definition that would declare the reason for an unknown verdict as intended. */

@@ -7,7 +7,7 @@ import { conditionEntries } from '../src/config/conditions.ts'
 import { describeVariant, variantOffLine } from '../src/config/variants.ts'
 import { describeConditions } from '../src/plan/conditions/describe-conditions.ts'
 import type { Plan } from '../src/plan/plan.ts'
-import type { FailureConditions, RiskSection } from './report-model.ts'
+import type { FailureConditions, VerdictSection } from './report-model.ts'
 
 function clausesOf({ conditions = {}, variant, served, skewedHosts }: Plan): string[] {
   // A test of a client library has no migrations and no service definition, and reports its conditions elsewhere.
@@ -23,14 +23,25 @@ function clausesOf({ conditions = {}, variant, served, skewedHosts }: Plan): str
 /** More faults than this are counted, and the report lists them. */
 const MAX_TOLD_FAULTS = 2
 
-/** @param faults the faults that fired in the run of the plan, in words */
-export function riskSection(plan: Plan, faults: readonly string[], require: string): RiskSection {
+interface RunOfRisk {
+  /** The faults of the run, in words. */
+  readonly faults: readonly string[]
+  /** The simulator has delayed something, or has broken a connection. */
+  readonly hasRandomEvents: boolean
+  /** The run may have had faults that `faults` lacks. */
+  readonly mayLackFaults: boolean
+}
+
+function faultsClause({ faults, hasRandomEvents, mayLackFaults }: RunOfRisk): string {
+  if (faults.length > MAX_TOLD_FAULTS) return `after faults like the ${faults.length} of this run`
+  if (faults.length > 0) return `after ${faults.length === 1 ? 'a fault' : 'faults'} like this: ${faults.join('; ')}`
+  if (hasRandomEvents) return 'after delays or broken connections like those of this run'
+  return mayLackFaults ? 'as in this run' : 'even without a fault'
+}
+
+export function riskSection(plan: Plan, run: RunOfRisk, require: string): NonNullable<VerdictSection['risk']> {
   const when = listed(clausesOf(plan))
-  const like =
-    faults.length > MAX_TOLD_FAULTS
-      ? `after faults like the ${faults.length} of this run`
-      : `after ${faults.length === 1 ? 'a fault' : 'faults'} like this: ${faults.join('; ')}`
-  const parts = [when && `when ${when}`, faults.length === 0 ? 'even without a fault' : like]
+  const parts = [when && `when ${when}`, faultsClause(run)]
   return { text: `In production, it can happen ${parts.filter(Boolean).join(', ')}.`, require }
 }
 

@@ -63,7 +63,7 @@ interface SettingsSection {
 }
 
 /** Marks a finding that fails no campaign, because the definition does not state what it needs. */
-export interface RiskSection {
+interface RiskSection {
   /** A sentence that says what would have to happen in production. */
   readonly text: string
   /** The line of the definition that makes it a failure. */

@@ -68,6 +68,7 @@ function resultOf({ failure, error, skipped, output }: JunitCase): string {
 export function outcomeOfRun({ verdict }: ReportModel, text: string): Omit<JunitCase, 'name'> {
   const message = verdict.whatBroke
   if (verdict.isClusterBug === true) return { skipped: `${NOT_YOUR_CODE}: ${message}`, output: text }
+  if (verdict.risk !== undefined && verdict.badge !== 'VALID') return { skipped: `risk: ${message}`, output: text }
   if (verdict.badge === 'UNKNOWN') return { error: message }
   if (verdict.badge !== 'VALID') return { failure: { message, text } }
   return verdict.warnings === undefined ? {} : { output: text }

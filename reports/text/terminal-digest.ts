@@ -84,8 +84,9 @@ export const digestTexts = (model: ReportModel, report: string | null) => ({
   verboseText: terminalDigest(model, report, true),
 })
 
-function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string {
+function wordOf({ excuse, badge, isClusterBug, risk }: ReportModel['verdict']): string {
   if (isClusterBug === true) return NOT_YOUR_CODE
+  if (risk !== undefined && badge !== 'VALID') return 'RISK'
   if (badge === 'UNKNOWN') return badge
   if (excuse !== null) return excuse === 'known' ? 'KNOWN' : 'SEEN'
   return badge === 'VALID' ? 'PASS' : 'FAIL'
@@ -95,11 +96,14 @@ function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string
 export function summaryMarkdown(model: ReportModel): string {
   const { verdict, reproduce } = withLabels(model)
   const subject = verdict.badge === 'UNKNOWN' && verdict.anomaly === 'valid' ? 'no verdict' : verdict.anomaly
+  const { risk } = verdict
+  const badge = verdict.isClusterBug === true ? NOT_YOUR_CODE : verdict.badge
   return [
-    `## ${verdict.isClusterBug === true ? NOT_YOUR_CODE : verdict.badge}: ${markdownText(subject)}`,
+    risk === undefined ? `## ${badge}: ${markdownText(subject)}` : `## RISK of ${markdownText(model.workload)}`,
     '',
     `**${markdownText(verdict.whatBroke)}**`,
     '',
+    ...(risk ? [`A risk fails no campaign. It is a failure with ${markdownCode(risk.require)}.`, ''] : []),
     ...(verdict.clusterNote === undefined ? [] : [markdownText(verdict.clusterNote), '']),
     ...(verdict.warnings ?? []).flatMap(text => [`**Warning:** ${markdownText(text)}`, '']),
     // Use an indented code block, because the user's text could close a fenced one.

@@ -103,6 +103,8 @@ export interface ReportRequest {
   /** Only of real processes: the sentences on the failing experiment, and the command that runs it again. */
   readonly repeated?: {
     readonly faults: string
+    /** Each fault of the experiments, in words. */
+    readonly injected?: readonly string[]
     readonly isolate?: boolean
     readonly howFound: string
     readonly command: string
@@ -280,7 +282,10 @@ export function describeRun(
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
   const model = withUserCode(
-    withRepetition(withRisk(withClocks(report, run), plan, damage ? limitFor(damage) : request.require), request),
+    withRepetition(
+      withRisk(withClocks(report, run), request, result, damage ? limitFor(damage) : request.require),
+      request,
+    ),
     run,
   )
   return { ...run, model: withMaskSources(model, plan), ...passedOn(request) }
@@ -305,10 +310,15 @@ const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRu
   verdict: { ...model.verdict, ...(subject && neededClocks(plan, result, subject.anomaly)) },
 })
 
-const withRisk = (model: ReportModel, plan: Plan, require: string | undefined): ReportModel =>
-  require === undefined
-    ? model
-    : { ...model, verdict: { ...model.verdict, risk: riskSection(plan, model.firedFaults, require) } }
+function withRisk(model: ReportModel, { plan, repeated }: ReportRequest, result: TrialResult, require?: string) {
+  if (require === undefined) return model
+  // A recording does not list the cuts and delays of real processes, because the nemesis does not inject them.
+  const faults = repeated?.injected?.length ? repeated.injected : model.firedFaults
+  const mayLackFaults = plan.served !== undefined && repeated?.injected === undefined
+  const hasRandomEvents = result.choicesFired.length > 0 || result.faults.some(({ isHold }) => isHold)
+  const risk = riskSection(plan, { faults, hasRandomEvents, mayLackFaults }, require)
+  return { ...model, verdict: { ...model.verdict, risk } }
+}
 
 function withMaskSources(model: ReportModel, plan: Plan): ReportModel {
   const { verdict } = model

@@ -125,6 +125,13 @@ it('the built-in workloads pass within eight lines, and name the faults and the 
   expect(textOf(screen)).not.toMatch(OUR_TERMS)
 })
 
+it('the brief wording counts known issues of folded trials, and says if there are several', () => {
+  const found = { seed: 'a', workload: 'shop', anomaly: 'duplicate '.repeat(99), source: 'kafka' as const, link: '' }
+  const known = ['one', 'two'].map(fix => ({ ...found, fix }))
+  expect(textOf(screenOf({}, { known }))).toContain('known Kafka issues in 1 trial')
+  expect(textOf(screenOf({}, { known, unlistedKnown: { two: 40 } }))).toContain('known Kafka issues (42 findings)')
+})
+
 it('a run that has not passed keeps its problems', () => {
   expect(screenOf(CROWDED, { problems: ['interrupted'] }).join('\n')).toMatch(/^INCOMPLETE shop[^]*^interrupted$/m)
 })

@@ -1,6 +1,6 @@
 /** Tests with a simulated service that allowed damage reaches the user, and that an alert hides no loss. */
 import { readdirSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { defineService, type ServiceOptions } from '../../src/index.ts'
@@ -13,6 +13,13 @@ import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { experimentToken } from '../../src/stored/tokens/experiment-token.ts'
 import { readReportFile } from '../../src/stored/read-report.ts'
 import { run } from '../reports/planted-mistakes.ts'
+import type { RiskReport } from '../../reports/report-model.ts'
+import { withRiskReports } from '../../src/campaign/reports/risk-reports.ts'
+import { ProbeRuns } from '../../src/campaign/subjects/simulation/probe-runs.ts'
+import { unexplainedIn } from '../../src/campaign/subjects/simulation/unexplained-records.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
+import { resolveToken, tokenOf } from '../../src/trial/input/resolve-token.ts'
+import { ofSimulated } from '../workloads/of-kind.ts'
 
 afterAll(removeFolders)
 
@@ -67,13 +74,39 @@ it.skipIf(process.platform === 'win32')(
     expect(code, stdout + stderr).toBe(0)
     const reports = filesIn(folder).filter(file => file.endsWith('report.json'))
     expect(reports.map(file => readReportFile(resolve(folder, file)).verdict.risk)).toEqual([
-      { text: expect.stringContaining('503'), require: 'limits: { deadLetters: 0 }' },
+      { text: expect.stringContaining('refuse before POST /push'), require: 'limits: { deadLetters: 0 }' },
     ])
   },
 )
 
 it('an alert in a topic that the drain does not read excuses no loss', LONG, async () => {
   expect((await runUnder(notices('alerts'), {}, REFUSED)).verdict).toBe('unknown')
+})
+
+it('a service with a secret gets the report of its risk', LONG, async () => {
+  const sinks = { 'topic error-log': { role: 'dead-letter' } } as const
+  const workload = notices('', { name: 'secretive', sinks, env: { API_TOKEN: 'sk-9f8e7d6c5b4a39281706' } })
+  const out = emptyFolder()
+  const { damage } = await runTrials({ workload, seed: '1', seeds: 1, scenario: `refuse ${REFUSED[0].point}`, out })
+  expect((await resolveToken(damage![0]!.token!, [workload])).lacksDigests).toBe(true)
+  expect(filesIn(out).filter(file => file.endsWith('report.json'))).toHaveLength(1)
+})
+
+it('the report of records in a topic without a role tells of the first one', LONG, async () => {
+  const workload = notices('alerts')
+  const options = { generate: { ...DEFAULT_GENERATE_OPTIONS, workload: 'notices' }, shrinkBudget: 0, verifyEvery: 0 }
+  const runs = new ProbeRuns('a', options, ofSimulated(workload), { checkOptions: options })
+  const { plan, result } = await runs.simulate({ choice: { scenario: REFUSED }, draw: 0 })
+  const { loss, line } = unexplainedIn(result)!
+  const token = tokenOf(plan, result.digests, undefined)!
+  const risks = [{ ...loss!, conditions: {}, require: line, token, command: '', report: null }]
+  const found = { failures: [], workloads: { notices: { conditions: { risks } } } } as never
+  const request = { writesReports: true, workloads: [workload], out: emptyFolder() } as never
+  const output = { warn: (sentence: string) => expect.unreachable(sentence) } as never
+  const [{ report }] = Object.values((await withRiskReports(found, request, output)).riskReports!) as [RiskReport]
+  const { verdict } = readReportFile(join(dirname(report!), 'report.json'))
+  expect(verdict.whatBroke).toBe(loss!.title)
+  expect(verdict.whatHappened.map(({ text }) => text)).toContainEqual(expect.stringContaining('error-log'))
 })
 
 it('a committed offset that moves back is seen on the wire', LONG, async () => {

@@ -232,15 +232,22 @@ function acceptedAnomalies(outcome: CampaignOutcome): Fact[] {
   ]
 }
 
+const SEVERAL_KNOWN = { kafka: 'known Kafka issues', client: 'known bugs of client libraries' }
+
 function campaignFacts(outcome: CampaignOutcome): Fact[] {
   const { totals, known, unlistedKnown = {} } = outcome
   return [
     ...briefly(campaignWarnings(totals), "a producer's deliveryTimeoutMs was raised"),
     ...defectLines(outcome).map(full => ({ full, brief: full.split(';')[0]! })),
-    ...[...groupBy(known, ({ source }) => sourceText(source))].map(([source, findings]) => {
+    ...[...groupBy(known, ({ source }) => source)].map(([source, findings]) => {
       const [heading, ...issues] = knownLines({ known: findings, unlistedKnown }, false).map(line => line.trim())
-      const { size } = new Set(findings.map(({ seed }) => seed))
-      return { full: `${heading} ${issues.join('; ')}`, brief: `a ${source} in ${count(size, 'trial')}` }
+      const fixes = [...new Set(findings.map(({ fix }) => fix))]
+      const what = fixes.length === 1 ? `a ${sourceText(source)}` : SEVERAL_KNOWN[source]
+      const unlisted = fixes.reduce((sum, fix) => sum + (unlistedKnown[fix] ?? 0), 0)
+      const trials = new Set(findings.map(({ seed }) => seed)).size
+      // Of folded trials only the findings are counted, and one trial may have several.
+      const often = unlisted === 0 ? `in ${count(trials, 'trial')}` : `(${findings.length + unlisted} findings)`
+      return { full: `${heading} ${issues.join('; ')}`, brief: `${what} ${often}` }
     }),
   ]
 }

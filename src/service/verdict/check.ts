@@ -26,6 +26,8 @@ export interface CheckOutcome {
   readonly whyNothingChecked: UnknownVerdict | undefined
   /** The findings say why the service has not worked, so they count all the same. */
   readonly explainsIdleness: boolean
+  /** The first step that no exemption excuses. */
+  readonly unexplainedId?: number | undefined
   readonly risks: readonly AllowedDamage[]
   readonly warnings: readonly Note[]
   readonly counts: Partial<SinkCounts>
@@ -39,6 +41,7 @@ export const combine = (outcomes: readonly Partial<CheckOutcome>[]): CheckOutcom
   whyPartlyChecked: outcomes.find(outcome => outcome.whyPartlyChecked)?.whyPartlyChecked,
   whyNothingChecked: outcomes.find(outcome => outcome.whyNothingChecked)?.whyNothingChecked,
   explainsIdleness: outcomes.some(outcome => outcome.explainsIdleness),
+  unexplainedId: outcomes.find(outcome => outcome.unexplainedId !== undefined)?.unexplainedId,
   risks: outcomes.flatMap(({ risks = [] }) => risks),
   warnings: outcomes.flatMap(({ warnings = [] }) => warnings),
   counts: Object.assign({}, ...outcomes.map(outcome => outcome.counts)),

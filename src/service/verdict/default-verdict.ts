@@ -97,6 +97,7 @@ export function defaultVerdict(checkedRun: CheckedRun, waitsForLateWork = true):
     findings: [...skipped, ...others.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: [...damage.risks, ...overtaking.risks],
     acceptedRepeats: isDefault ? repeatFindings(checkedRun, { isAllowed: true }) : [],
+    unexplainedId: accounted.find(({ category }) => category === 'unexcused')?.id,
     explainsIdleness: skipped.length > 0,
     whyNothingChecked:
       nothingChecked === undefined ? undefined : (brokenBaseline ?? coded('no-side-effects', nothingChecked)),

@@ -94,7 +94,7 @@ export function serviceVerdict(
   }
   const outcome = combine(CHECKS.map(check => check(checked)))
 
-  const { whyNothingChecked, explainsIdleness, counts, warnings, risks } = outcome
+  const { whyNothingChecked, explainsIdleness, counts, warnings, risks, unexplainedId } = outcome
   const isIdle = whyNothingChecked !== undefined && (!explainsIdleness || activity.refusal !== undefined)
   const [sinkWithoutRole] = comparison.baseline.topicsWithoutRole ?? []
   return trusted(checked, {
@@ -103,7 +103,7 @@ export function serviceVerdict(
     sideEffects: { records: 0, places: [], ...counts },
     ...(warnings.length > 0 && { notes: warnings }),
     ...(risks.length > 0 && { risks }),
-    ...(sinkWithoutRole && { sinkWithoutRole }),
+    ...(sinkWithoutRole && { sinkWithoutRole, ...(unexplainedId !== undefined && { unexplainedId }) }),
   })
 }
 

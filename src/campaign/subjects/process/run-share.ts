@@ -19,8 +19,7 @@ import { runProcesses } from '../../../trial/process/run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import type { Switches } from '../../../config/switches.ts'
-import { wholeRunCandidate } from './shrink-candidates.ts'
-import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
+import { damageOfRun, type FoundDamage } from './run-damage.ts'
 import { coded, reworded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import type { CommandWorkload } from '../../../../workloads/kinds.ts'
 
@@ -46,8 +45,7 @@ export interface ShareResult {
   /** The results of the experiments that ran, in the order of the share. It is empty unless the run was valid. */
   readonly tried: readonly ExperimentResult[]
   readonly result?: TrialResult
-  /** The experiments and input that repeat the run of `result`. */
-  readonly candidate?: ProcessCandidate
+  readonly damage?: readonly FoundDamage[]
   readonly connections?: Connections
   /** What was wrong with the run. This keeps the sweep from being valid, even if the problem does not recur. */
   readonly unknownReason?: UnknownReason
@@ -79,7 +77,7 @@ export function shareRunner(workload: CommandWorkload): ShareRunner {
     const { result, connections, finished } = run
     const [failure] = failuresOf(run)
     if (result.verdict === 'valid')
-      return { tried: experimentResultsOf(run, 'valid'), result, candidate: wholeRunCandidate(run), connections }
+      return { tried: experimentResultsOf(run, 'valid'), result, damage: damageOfRun(run), connections }
     // If the processes cannot start while those of the main thread run, that says nothing about the service.
     if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
     const { reason, reasonCode } = failure

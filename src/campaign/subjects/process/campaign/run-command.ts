@@ -35,8 +35,8 @@ import {
 import { SweepThreads } from './sweep-threads.ts'
 import type { CommandSurvey } from '../../../../trial/process/survey-result.ts'
 import { surveyOf } from '../run-survey.ts'
-import { damageIn, worstDamage } from '../../../../trial/users/damage-risks.ts'
-import { wholeRunCandidate } from '../shrink-candidates.ts'
+import { worstDamage } from '../../../../trial/users/damage-risks.ts'
+import { damageOfRun } from '../run-damage.ts'
 import { reasonIn, reworded } from '../../../../../checkers/verdict.ts'
 import { conditionResultsOf } from './condition-results.ts'
 import type { CommandWorkload } from '../../../../../workloads/kinds.ts'
@@ -148,13 +148,13 @@ async function summarize(
   for (const risk of confirmedRisks) risks.push(await reportRisk(risk, workload, run, output))
   const allowed = allowedDamage(subject, run)
   const damage = []
-  for (const { run: found, ...one } of allowed)
-    damage.push(found && run.writesReports ? await reportDamage(one, found, workload, run, output) : one)
+  for (const { found, ...one } of allowed)
+    damage.push(run.writesReports ? await reportDamage(one, found, workload, run, output) : one)
   const conditionResults = conditionResultsOf(subject)
   new Set(runs.flatMap(({ plan }) => harnessLimitsHit(plan))).forEach(warn)
   if (run.writesReports) {
     const stored = [
-      ...[...failures, ...confirmedRisks, ...allowed].map(one => one.run),
+      ...[...failures, ...confirmedRisks, ...allowed.map(({ found }) => found)].map(one => one.run),
       ...subject.failures.reportedEarly,
       stalled,
       clusterBug,
@@ -189,17 +189,14 @@ async function summarize(
 
 /** Collects the worst damage, such as dead letters, that valid runs had within the definition's `limits`. */
 function allowedDamage({ runs, parallelRuns, workload }: ProcessSubject, options: CommandRun) {
-  // A worker thread returns no recording.
-  const ofWorkers = parallelRuns.results.map(share => ({ ...share, run: undefined }))
-  const all = [...ofWorkers, ...runs.map(run => ({ result: run.result, candidate: wholeRunCandidate(run), run }))]
-  const damage = all.flatMap(({ result, candidate, run }) =>
-    (result?.verdict === 'valid' ? maskedSentences(damageIn(result.results)) : []).map(one => ({
-      ...one,
-      ...replayOf(candidate!, 'limit-exceeded', workload, options),
-      run,
+  const all = [...parallelRuns.results.flatMap(({ damage = [] }) => damage), ...runs.flatMap(damageOfRun)]
+  return worstDamage(
+    all.map(found => ({
+      ...maskedSentences(found.damage),
+      ...replayOf(found.candidate, 'limit-exceeded', workload, options),
+      found,
     })),
   )
-  return worstDamage(damage)
 }
 
 /** Hands a failed baseline to `onFailedBaseline`. Otherwise it prints the service's last output. */

@@ -11,10 +11,12 @@ import {
   reportFailure,
   type ReportOptions,
   textsOf,
+  withoutReport,
 } from '../../../../replay/run-store/report-failure.ts'
 import { homeOf, reproduceLines } from '../../../../replay/reproduce-lines.ts'
 import { pathHere, trialCommand } from '../../../../replay/shell-command.ts'
 import { DEFAULT_OUT, prepareReport } from '../../../../replay/run-store/write-artifacts.ts'
+import { reasonOf } from '../../../../base/files/write-file.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
 import type { Sweep } from '../../../../plan/sweep/sweep.ts'
 import { count } from '../../../../base/text/words.ts'
@@ -36,7 +38,7 @@ import type { Risk } from '../../../../plan/conditions/condition-results.ts'
 import { shortIdOf } from '../../../../stored/run-folders/short-ids.ts'
 import type { Switches } from '../../../../config/switches.ts'
 import { type DamageRisk, limitFor, riskFinding } from '../../../../trial/users/damage-risks.ts'
-import { wholeRunCandidate } from '../shrink-candidates.ts'
+import type { FoundDamage } from '../run-damage.ts'
 import { riskFields, riskReport } from '../../../../replay/risk-fields.ts'
 import type { Workload } from '../../../../../workloads/contract.ts'
 
@@ -99,9 +101,11 @@ export async function reportUnconfirmed(
     ({ reported }) => reported.report ?? undefined,
     () => undefined,
   )
-  const kept = report ?? reproductionOf(failure, finding.anomaly, '', workload, options).command
+  // The report may be lost with the machine of a CI job, so the line has the token too.
+  const { command } = reproductionOf(failure, finding.anomaly, '', workload, options)
+  const kept = report === undefined ? '' : ` (${report})`
   const name = `unconfirmed, with ${describeExperiments(failure)}`
-  output.warn(`${earlyLine({ plan: run.plan, finding }, workload, name)} (${kept})`)
+  output.warn(`${earlyLine({ plan: run.plan, finding }, workload, name)}${kept} Replay: ${command}`)
   return report
 }
 
@@ -152,6 +156,11 @@ export async function reportConfirmed(
   return { failure, reported: { ...reported, token: repeated.token, repetition } }
 }
 
+/** A risk whose report cannot be made is still listed, with its command. */
+function warnOfMissingReport(anomaly: string, { name }: Workload, error: unknown, output: CampaignOutput): void {
+  output.warn(`warning: the risk ${anomaly} of ${name} has no report: ${masked(reasonOf(error))}`)
+}
+
 /** Reports a risk, which is a violation that does not change the verdict. */
 export async function reportRisk(
   risk: ReportableViolation,
@@ -161,7 +170,13 @@ export async function reportRisk(
 ): Promise<Risk & RiskReport> {
   const { variant } = risk.run.plan
   const require = requiredLine({ ...risk, variant })
-  const { reported } = await reportConfirmed(risk, workload, { ...options, require }, output, 'final')
+  const { reported } = await reportConfirmed(risk, workload, { ...options, require }, output, 'final').catch(error => {
+    const { run, finding } = risk
+    warnOfMissingReport(finding.anomaly, workload, error, output)
+    const { token, command } = reproductionOf(risk, finding.anomaly, '', workload, options)
+    const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
+    return { reported: { ...withoutReport(failure, workload), token, command } }
+  })
   const { anomaly, title, token, command, report, causes: [cause] = [] } = reported
   // The command is printed on the line of the risk, so it uses a short id: a token may hold all records.
   const out = resolve(options.out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(options.out)]
@@ -187,32 +202,25 @@ export async function reportRisk(
 /** Reports the damage that a valid run has allowed. */
 export async function reportDamage(
   damage: DamageRisk,
-  run: ProcessRun,
+  { run, candidate }: Pick<FoundDamage, 'run' | 'candidate'>,
   workload: Workload,
   options: SweepReports,
   output: CampaignOutput,
 ): Promise<DamageRisk> {
   const subject = riskFinding(workload.name, damage)
-  const repeated = reproductionOf(
-    { ...wholeRunCandidate(run), run },
-    subject.anomaly,
-    'It was seen once.',
-    workload,
-    options,
-  )
-  const home = homeOf(workload, options.configFile, options.test)
-  const traced = await traceRun(
-    { plan: run.plan, token: undefined, subject, require: limitFor(damage), home, repeated },
-    workload,
-  )
   const { out, keepsTraces: trace, campaignPage } = options
-  const { model, report, write } = prepareReport(traced, out, {
-    trace,
-    campaignPage,
-    keepsLatest: true,
-    folderChoice: 'new',
-  })
-  return output.attempt(() => void write()) ? { ...damage, ...riskReport(textsOf(model, report)) } : damage
+  try {
+    const repeated = reproductionOf({ ...candidate, run }, subject.anomaly, 'It was seen once.', workload, options)
+    const home = homeOf(workload, options.configFile, options.test)
+    const request = { plan: run.plan, token: undefined, subject, require: limitFor(damage), home, repeated }
+    const traced = await traceRun(request, workload)
+    const prepared = prepareReport(traced, out, { trace, campaignPage, keepsLatest: true, folderChoice: 'new' })
+    prepared.write()
+    return { ...damage, ...riskReport(textsOf(prepared.model, prepared.report)) }
+  } catch (error) {
+    warnOfMissingReport(subject.anomaly, workload, error, output)
+    return damage
+  }
 }
 
 /** Reports a run whose last experiment has stalled the service, without enough evidence for a failure. */
@@ -274,6 +282,7 @@ function reproductionOf(
   return {
     ...replayOf({ ...candidate, conditions, variant, metadata: cluster.metadata }, anomaly, workload, options),
     isolate: options.switches.isolate ?? false,
+    injected: experiments.flat().map(fault => experimentText([fault])),
     faults:
       faults === 0
         ? 'None: it happens without any fault.'
