@@ -221,7 +221,11 @@ describe('a service', () => {
     ],
     [
       'random routing',
-      { handle: ({ id }, world) => world.send(`lane-${world.random() % 2}`, id), allowed: ['wrong-state'] },
+      {
+        handle: ({ id }, world) => world.send(`lane-${world.random() % 2}`, id),
+        writes: [{ name: 'lane-0' }, { name: 'lane-1' }],
+        allowed: ['wrong-state'],
+      },
       SIX,
       { reason: 'varies', compared: [] },
     ],
