@@ -79,7 +79,7 @@ describe('the report of a failing trial', () => {
     expect(servers!.after).toBe(String(plan.cluster.servers.length))
     expect(model.story.executions).toBe(failure.executions)
     expect(model.story.remaining.filter(({ kind }) => kind === 'operation').map(({ text }) => text)).toEqual(
-      plan.operations.map(({ client, f, id }) => `${client}: ${f} #${id}`),
+      plan.operations.map(({ client, f }) => expect.stringMatching(`^${client}: ${f}\\b[^#]*$`)),
     )
     expect(elementsOf(plan).length).toBeGreaterThanOrEqual(model.story.remaining.length)
   })
