@@ -2,10 +2,9 @@
  * Takes the place of the native add-on of `@confluentinc/kafka-javascript` and of node-rdkafka. It has no rule of Kafka:
  * it converts arguments and results, and makes each call on the kind of thread on which the add-on makes it.
  */
-import { AS_COMMAND, type Context, type Host } from '../machine/host.ts'
+import { AS_COMMAND, type Host } from '../machine/host.ts'
 import { type Program, startMachine } from '../machine/machine.ts'
 import { lazy } from '../../builtins/parts.ts'
-import { ApiKey } from '../../../../../kafka/protocol/api-keys.ts'
 import { AdminClient } from './admin.ts'
 import { callbacksOf } from './callbacks.ts'
 import { KafkaConsumer } from './consumer.ts'
@@ -37,7 +36,9 @@ const FEATURES =
 
 export function addOnOf({ program, isConfluent, librdkafkaVersion, methods }: AddOnSource, host: Host): object {
   const library = lazy((): Library => {
-    const machine = startMachine(program(), host, callbacksOf(library), (...given) => causeOf(library(), ...given))
+    const machine = startMachine(program(), host, callbacksOf(library), (client, request) =>
+      library().clients[client - 1]?.causes.of(request),
+    )
     return { ...machine, isConfluent, pool: new ThreadPool(host, machine.threads), clients: [] }
   })
   const classes = {
@@ -68,14 +69,4 @@ export function addOnOf({ program, isConfluent, librdkafkaVersion, methods }: Ad
     features: () => FEATURES,
     librdkafkaVersion,
   }
-}
-
-/** A producer sends only what a call has given to it, but a consumer also commits by itself. */
-function causeOf({ clients }: Library, client: number, request: Buffer): Context | undefined {
-  const causes = clients[client - 1]?.causes
-  // The size of a request comes before its API key.
-  const apiKey = request.length < 6 ? -1 : request.readInt16BE(4)
-  const context = causes?.get(apiKey)
-  if (apiKey === ApiKey.OffsetCommit) causes?.delete(apiKey)
-  return context
 }

@@ -83,7 +83,7 @@ export class Connection {
 
   /** The next request with this API key is shown as the work of the line that is running. */
   causes(apiKey: number): void {
-    this.events.causes.set(apiKey, this.library.host.context())
+    this.events.causes.note(apiKey, this.library.host.context())
   }
 
   *open(): Work<KafkaError | undefined> {
@@ -92,6 +92,7 @@ export class Connection {
     const { rd, glue, memory, threads, isConfluent } = library
     if (role === 'consumer' && (yield* settingOf(library, this.conf, 'group.id')) === '')
       return errorOf(library, ERR.STATE, '"group.id" must be configured')
+    events.causes.commitsByItself = (yield* settingOf(library, this.conf, 'enable.auto.commit')) === 'true'
     const conf = yield* call(rd.conf_dup, this.conf)
     const callbacks = (['rebalance_cb', 'offset_commit_cb', 'oauthbearer_token_refresh_cb'] as const).map(name =>
       Number(events.has(name)),

@@ -1,5 +1,4 @@
 /** Implements the class `KafkaConsumer` of the add-ons. */
-import { ApiKey } from '../../../../../kafka/protocol/api-keys.ts'
 import { call, type Work } from '../machine/threads.ts'
 import type { CFunction } from '../module/functions.ts'
 import { checkPartition, Client, connect, CONNECTION, disconnect, listQuery, orThrow, watermarksOf } from './client.ts'
@@ -256,7 +255,7 @@ export class KafkaConsumer extends Client {
   /** Returns undefined for the stored offsets. */
   #toCommit(offsets: unknown): readonly Partition[] | undefined {
     check(this.#connection.isConnected, DISCONNECTED)
-    this.#connection.causes(ApiKey.OffsetCommit)
+    this.#connection.events.causes.noteCommit(this.#library.host.context(), isObject(offsets))
     this.#library.host.observer?.commits(this.#groupId)
     if (offsets === null || offsets === undefined) return undefined
     check(isObject(offsets), 'First parameter must be an object or an array')

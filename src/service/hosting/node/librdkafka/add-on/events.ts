@@ -1,5 +1,6 @@
 /** Passes what librdkafka reports on its threads to the callbacks that the client's JavaScript has configured. */
-import type { Context, Host } from '../machine/host.ts'
+import type { Host } from '../machine/host.ts'
+import { RequestCauses } from './request-causes.ts'
 
 export type Callback = (...given: readonly unknown[]) => void
 
@@ -16,8 +17,7 @@ export class Events {
   name = ''
   /** By their numbers, the values that `produce` has got for the delivery reports. */
   readonly opaques = new Map<number, unknown>()
-  /** By API key, the context of the call that will cause the next such request. */
-  readonly causes = new Map<number, Context>()
+  readonly causes = new RequestCauses()
   private readonly host: Host
   private readonly callbacks = new Map<string, readonly Callback[]>()
   private release: (() => void) | undefined = undefined

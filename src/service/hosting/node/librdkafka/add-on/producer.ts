@@ -3,7 +3,7 @@ import { ApiKey } from '../../../../../kafka/protocol/api-keys.ts'
 import { call, type Work } from '../machine/threads.ts'
 import { Client, connect, CONNECTION, disconnect } from './client.ts'
 import { Connection, type Outcome } from './connection.ts'
-import { check, checkCallback, ERR, errorOf, integerOr, takeError, withoutFlags } from './errors.ts'
+import { check, checkCallback, ERR, errorOf, integerOr, type KafkaError, takeError, withoutFlags } from './errors.ts'
 import type { Callback } from './events.ts'
 import type { Library } from './library.ts'
 import { NO_PARTITION, positionsOf, withList } from './partitions.ts'
@@ -84,7 +84,9 @@ export class Producer extends Client {
       const [error] = connection.isConnected
         ? yield* connection.locked(flush)
         : [errorOf(library, 0, 'Producer is disconnected')]
-      return [error && Object.assign(new Error(), error)]
+      if (error === null) return [null]
+      const { message, code } = error as KafkaError
+      return [Object.assign(new Error(message), library.isConfluent && { code })]
     }
     return connection.onPool(done, work())
   }
