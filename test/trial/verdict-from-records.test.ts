@@ -136,6 +136,7 @@ describe('the verdict from frozen records equals that of the trial', () => {
       name: 'copier',
       entry: program('copier.cjs'),
       feeds: [{ name: 'orders' }],
+      writes: [{ name: 'bills' }],
       instances: 1,
       records: [8, 8],
     } as const

@@ -108,7 +108,7 @@ it('a sink is listed as not checked if a repeat follows a loss, because a late s
   const correct = await verdictOf({ ...newIds, handle: postpones }, deliveries)
   expect(faulty.compared.run).toEqual(correct.compared.run)
   expect(correct.outcome).toBe('valid')
-  expect(checkedParts(faulty.counts).notChecked.join()).toMatch(/repeat.*topic out/)
+  expect(checkedParts(faulty.counts).notChecked.join()).toMatch(/duplicate makes up.*topic out/)
   expect(await outcomeOf(storedIds, deliveries)).toBe('unknown')
 })
 
