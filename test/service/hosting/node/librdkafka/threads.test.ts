@@ -1,5 +1,6 @@
 /** The scheduling of librdkafka's threads and of the add-ons' calls, with bodies that call no C code. */
 import { describe, expect, it } from 'vitest'
+import { Events } from '../../../../../src/service/hosting/node/librdkafka/add-on/events.ts'
 import { withSimulatedSecurity } from '../../../../../src/service/hosting/node/librdkafka/add-on/settings.ts'
 import { ReadWriteLock, ThreadPool } from '../../../../../src/service/hosting/node/librdkafka/add-on/thread-pool.ts'
 import type { Host } from '../../../../../src/service/hosting/node/librdkafka/machine/host.ts'
@@ -95,6 +96,37 @@ describe('the thread pool', () => {
     pool.run(1, lock.writing(sleep(200)), () => ends.push(`disconnect ${state.now}`))
     run()
     expect(ends).toEqual(['metadata 300', 'consume 1000', 'disconnect 1200'])
+  })
+})
+
+describe('the delivery reports that a flush has served', () => {
+  function orderOf(count: number, draws: number[]): unknown[] {
+    const { host, threads, run } = machine()
+    const events = new Events({ ...host, draw: () => draws.shift()! })
+    const order: unknown[] = []
+    events.configure('delivery_cb', number => order.push(number), true)
+    events.activate()
+    const flush = call(() => {
+      for (let number = 0; number < count; number++) events.report(number)
+    })
+    new ThreadPool(host, threads).run(1, flush, () => {
+      order.push('flushed')
+      host.timer(0, () => order.push('next turn'))
+    })
+    run()
+    return order
+  }
+
+  it.each([
+    [[0, 0], '0, 1, flushed, next turn'],
+    [[0, 1], '0, flushed, 1, next turn'],
+    [[1, 0], 'flushed, 0, 1, next turn'],
+  ])('come with the draws %j as %s', (draws, order) => {
+    expect(orderOf(2, draws).join(', ')).toBe(order)
+  })
+
+  it('come a hundred in a turn', () => {
+    expect(orderOf(102, [1]).slice(-4)).toEqual([99, 'next turn', 100, 101])
   })
 })
 

@@ -48,7 +48,7 @@ function reportDelivery(library: Library, events: Events, message: number): void
   const { topic, partition, offset } = placeOf(library, message)
   const { key, value, size, timestamp } = contentOf(library, message)
   const error = code === 0 ? null : library.isConfluent ? code : new Error(errorText(library, code))
-  events.emit('delivery_cb', error, {
+  events.report(error, {
     topic,
     partition,
     offset,

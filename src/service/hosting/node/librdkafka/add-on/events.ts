@@ -12,6 +12,9 @@ export type EventName =
   | 'queue_non_empty_cb'
   | 'oauthbearer_token_refresh_cb'
 
+/** The add-ons pass on at most this many delivery reports in one turn of the event loop. */
+const REPORTS_PER_TURN = 100
+
 export class Events {
   /** The name that librdkafka has given to the client. */
   name = ''
@@ -20,6 +23,7 @@ export class Events {
   readonly causes = new RequestCauses()
   private readonly host: Host
   private readonly callbacks = new Map<string, readonly Callback[]>()
+  private readonly lateReports: (readonly unknown[])[] = []
   private release: (() => void) | undefined = undefined
 
   constructor(host: Host) {
@@ -53,6 +57,22 @@ export class Events {
     if (!this.has(name)) return
     this.host.timer(0, () => {
       if (this.release !== undefined) for (const callback of this.listenersOf(name)) callback(...given)
+    })
+  }
+
+  /**
+   * A delivery report wakes the event loop by a handle of its own, which races that of the thread pool. So the callback
+   * of a call such as `flush` may come before the reports that the call has served. Reports keep their order.
+   */
+  report(...given: readonly unknown[]): void {
+    if (this.lateReports.length === 0 && this.host.draw() % 2 === 0) this.emit('delivery_cb', ...given)
+    else if (this.lateReports.push(given) === 1) this.emitLateReports()
+  }
+
+  private emitLateReports(): void {
+    this.host.timer(0, () => {
+      for (const given of this.lateReports.splice(0, REPORTS_PER_TURN)) this.emit('delivery_cb', ...given)
+      if (this.lateReports.length > 0) this.emitLateReports()
     })
   }
 }
