@@ -5,6 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, relative } from 'node:path'
 import { withSlashes } from '../../../../base/files/native-path.ts'
+import { reasonOf } from '../../../../base/files/write-file.ts'
 import type { StartOptions } from '../../../definition/programs.ts'
 import type { Parts } from '../builtins/parts.ts'
 import type { Incarnation } from '../incarnation.ts'
@@ -13,6 +14,7 @@ import { lineOnStack } from '../user-lines.ts'
 import { addOnOf } from './add-on/add-on.ts'
 import { AS_COMMAND, type Host } from './machine/host.ts'
 import { type Program, programOf } from './machine/machine.ts'
+import { buildFailureOf } from './module/build-modules.ts'
 import { clientAt, CONFLUENT, INSTALL_COMPILERS, type WrappingClient } from './module/installed.ts'
 
 type ProcessParts = Pick<Parts, 'net' | 'process'> & Pick<StartOptions, 'environment'>
@@ -56,9 +58,15 @@ function programFor(client: WrappingClient, incarnation: Incarnation): Program {
       client.compilers() === undefined
         ? `run \`${INSTALL_COMPILERS}\``
         : 'add it to the dependencies of the service itself'
-    refuse(incarnation, `the librdkafka of ${name} is not yet compiled for the simulation: ${advice}`)
+    const notCompiled = `the librdkafka of ${name} is not yet compiled for the simulation: ${advice}`
+    refuse(incarnation, buildFailureOf(client) ?? notCompiled)
   }
-  if (!programs.has(file)) programs.set(file, programOf(readFileSync(file)))
+  try {
+    if (!programs.has(file)) programs.set(file, programOf(readFileSync(file)))
+  } catch (error) {
+    const advice = 'delete it, and the next run builds it again'
+    refuse(incarnation, `the module ${file} cannot be loaded (${reasonOf(error)}): ${advice}`)
+  }
   return programs.get(file)!
 }
 

@@ -6,9 +6,14 @@ import { dirname, join } from 'node:path'
 import * as fc from 'fast-check'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { runTrials } from '../../../../../src/api/vitest/index.ts'
+import { kafkaTrial } from '../../../../../src/api/vitest/plugin.ts'
+import { PACKAGE } from '../../../../../src/base/package-folder.ts'
 import { defineService } from '../../../../../src/index.ts'
 import { takeLock } from '../../../../../src/service/hosting/node/librdkafka/module/build-lock.ts'
-import { buildModules } from '../../../../../src/service/hosting/node/librdkafka/module/build-modules.ts'
+import {
+  buildFailureOf,
+  buildModules,
+} from '../../../../../src/service/hosting/node/librdkafka/module/build-modules.ts'
 import { clientsSeenFrom } from '../../../../../src/service/hosting/node/librdkafka/module/installed.ts'
 import { COMPILERS } from '../../../../../src/service/hosting/node/librdkafka/module/recipe.ts'
 import { LONG } from '../../../../long.ts'
@@ -18,6 +23,7 @@ afterAll(() => rmSync(top, { recursive: true, force: true }))
 beforeEach(() => void vi.stubEnv('XDG_CACHE_HOME', mkdtempSync(join(top, 'cache-'))))
 afterEach(() => void vi.unstubAllEnvs())
 
+const BUILD_PROGRAM = join(PACKAGE, 'dist/src/service/hosting/node/librdkafka/module/build-program.js')
 const SOURCE = 'node_modules/node-rdkafka/deps/librdkafka/src'
 const CLIENT = {
   'node_modules/node-rdkafka/package.json': '{"name":"node-rdkafka","version":"3.6.1","librdkafka":"2.12.0"}',
@@ -81,20 +87,12 @@ describe('the build', () => {
 
   it('goes on where a killed build has stopped', LONG, async () => {
     const { folder, client, compiled } = project({ ...WITH_COMPILERS, dies: 'src/b.c' })
-    await expect(buildModules([client])).rejects.toThrow('has failed: its process has ended with SIGKILL')
+    await buildModules([client])
+    expect(buildFailureOf(client)).toContain('has failed: its process has ended with SIGKILL')
     expect(existsSync(client.moduleFile)).toBe(false)
     rmSync(join(folder, 'dies'))
-    await buildModules([client])
+    spawnSync(process.execPath, [BUILD_PROGRAM, client.folder])
     expect([existsSync(client.moduleFile), compiled()]).toEqual([true, 'src/a.c src/b.c '])
-  })
-
-  it('names the first error of a source that does not compile, and the way out', LONG, async () => {
-    const { client } = project({ ...WITH_COMPILERS, [`${SOURCE}/b.c`]: '#error no' })
-    await expect(buildModules([client])).rejects.toMatchObject({
-      code: 'config',
-      message: 'the librdkafka of node-rdkafka 3.6.1 does not compile to WebAssembly: src/b.c:1:2: error: no',
-      hint: 'run the service as a `command`',
-    })
   })
 
   it('waits for the lock of a live process, and takes that of an ended one', LONG, async () => {
@@ -107,10 +105,13 @@ describe('the build', () => {
   })
 })
 
-describe('a program without the compilers', LONG, () => {
-  async function outcome(use: string): Promise<string> {
+describe('a program without its module', LONG, () => {
+  const UNCOMPILABLE = { ...WITH_COMPILERS, [`${SOURCE}/b.c`]: '#error no' }
+  const USE = 'try { new Kafka.Producer({}) } catch {}'
+
+  async function outcome(use: string, files: Readonly<Record<string, string>> = {}): Promise<string> {
     const code = `const Kafka = require('node-rdkafka')\nmodule.exports = () => () => { ${use}; return 0 }`
-    const { folder } = project({ 'main.cjs': code })
+    const { folder } = project({ ...files, 'main.cjs': code })
     const workload = defineService({
       name: 'counter',
       entry: join(folder, 'main.cjs'),
@@ -126,8 +127,24 @@ describe('a program without the compilers', LONG, () => {
   })
 
   it('is unknown, with the command that installs them, even if it catches the error', async () => {
-    const text = await outcome('try { new Kafka.Producer({}) } catch {}')
+    const text = await outcome(USE)
     expect(text).toContain('unknown')
     expect(text.replace(/\s+/g, ' ')).toContain('npm install --save-dev --save-exact @yowasp/clang@')
+  })
+
+  it('starts in Vitest and passes after a failed build, if it only imports its client', async () => {
+    await kafkaTrial().configResolved({ root: project(UNCOMPILABLE).folder })
+    expect(await outcome('Kafka.features()', UNCOMPILABLE)).toBe('1 valid')
+  })
+
+  it('is unknown with the first error of a source that does not compile, and the way out', async () => {
+    expect((await outcome(USE, UNCOMPILABLE)).replace(/\s+/g, ' ')).toContain(
+      'node-rdkafka 3.6.1 does not compile to WebAssembly (src/b.c:1:2: error: no): run the service as a `command`',
+    )
+  })
+
+  it('is unknown with the path of a damaged module', async () => {
+    // These compilers write no WebAssembly.
+    expect((await outcome(USE, WITH_COMPILERS)).replace(/\s+/g, ' ')).toMatch(/\.wasm cannot be loaded .*: delete it/)
   })
 })

@@ -9,7 +9,7 @@ import { dirname, join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { PACKAGE } from '../../../../../base/package-folder.ts'
 import { PULSE } from '../../../../../base/runtime/pulse.ts'
-import { TrialError } from '../../../../../base/trial-error.ts'
+import { onReload } from '../../../../../base/runtime/reload.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../../../../definition/definition.ts'
 import { AS_COMMAND } from '../machine/host.ts'
 import type { BuildFailure } from './build-program.ts'
@@ -17,6 +17,12 @@ import { clientsSeenFrom, type WrappingClient } from './installed.ts'
 
 const PROGRAM = 'dist/src/service/hosting/node/librdkafka/module/build-program.js'
 const PULSE_EVERY_MS = 500
+
+const failures = new Map<string, string>()
+onReload(() => failures.clear())
+
+/** Says why the build of the client's module has failed, and what to do. */
+export const buildFailureOf = ({ moduleFile }: WrappingClient): string | undefined => failures.get(moduleFile)
 
 interface DefinedService {
   readonly serviceDefinition?: unknown
@@ -32,10 +38,11 @@ export function clientsOfService({ serviceDefinition, userCode }: DefinedService
   return [...new Set(folders.flatMap(clientsSeenFrom))].filter(({ name }) => !replaced.includes(name))
 }
 
-/** @throws TrialError('config') if a build fails */
+/** A build that fails is only noted, because it concerns no trial but one that uses the client. */
 export async function buildModules(clients: readonly WrappingClient[], signal?: AbortSignal): Promise<void> {
   for (const client of clients) {
     if (client.compilers() === undefined || !client.hasSource || existsSync(client.moduleFile)) continue
+    if (failures.has(client.moduleFile)) continue
     // The watchdogs must not take the wait for a trial that hangs.
     const pulse = setInterval(() => PULSE.publish(undefined), PULSE_EVERY_MS)
     await build(client, signal).finally(() => clearInterval(pulse))
@@ -55,11 +62,9 @@ async function build(client: WrappingClient, signal: AbortSignal | undefined): P
   const ending = { isOfSource: false, reason: `its process has ended with ${killedBy ?? `exit code ${code}`}` }
   const { isOfSource, reason } = output.startsWith('{') ? (JSON.parse(output) as BuildFailure) : ending
   const subject = `the librdkafka of ${client.name} ${client.version}`
-  throw isOfSource
-    ? new TrialError('config', `${subject} does not compile to WebAssembly: ${reason}`, AS_COMMAND)
-    : new TrialError(
-        'config',
-        `the build of ${subject} has failed: ${reason}`,
-        `it needs 2 GB of memory, and writes to ${dirname(client.moduleFile)}; the next run continues it`,
-      )
+  const needs = `It needs 2 GB of memory, and writes to ${dirname(client.moduleFile)}; the next run continues it`
+  const sentence = isOfSource
+    ? `${subject} does not compile to WebAssembly (${reason}): ${AS_COMMAND}`
+    : `the build of ${subject} has failed: ${reason}. ${needs}`
+  failures.set(client.moduleFile, sentence)
 }

@@ -3,6 +3,7 @@
  * it stopped. Every file appears whole or not at all.
  */
 import { execFileSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -62,7 +63,8 @@ export async function compile({ sources, compilers, objects, target, progress }:
     compiled[`unit${index}.o`] = readFileSync(file)
   }
   progress(units.length, units.length + LINK_STEPS)
-  const draft = join(objects, `${process.pid}.wasm`)
+  // Containers that share the cache may have the same process id.
+  const draft = join(objects, `${randomUUID()}.wasm`)
   try {
     writeWhole(draft, await run(runClang, [...Object.keys(compiled), ...LINK_FLAGS], compiled))
     execFileSync(process.execPath, [compilers.wasmOpt, draft, ...ASYNCIFY_FLAGS, '-o', draft], { stdio: 'pipe' })
