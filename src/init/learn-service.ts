@@ -16,7 +16,7 @@ import { resultKeysLearner, storesLearner, storesNamedIn, withStores } from './l
 import { lacksTables, migrated, TablesLearner } from './learners/tables-learner.ts'
 import { subscribedTopics, TopicsLearner } from './learners/topics-learner.ts'
 import { VariablesLearner } from './learners/variables-learner.ts'
-import { absentSystems, type Obstacle, obstacleOf } from './obstacles.ts'
+import { absentSystems, librdkafkaObstacleOf, type Obstacle, obstacleOf } from './obstacles.ts'
 import { isReading } from './progress.ts'
 import { resultsIn, sinksOf, withSinks } from './propose-sinks.ts'
 import { isForFailures } from './records/outcome.ts'
@@ -132,7 +132,7 @@ export async function learnService(
   const learned: LearnedService = {
     ...common,
     service,
-    obstacle: hasSideEffects ? undefined : obstacleOf(service, observed),
+    obstacle: librdkafkaObstacleOf(observed) ?? (hasSideEffects ? undefined : obstacleOf(service, observed)),
     lacksTables: isLacking,
     assumes: [...told.flatMap(one => one.assumes ?? []), ...absent],
     lacks: told.flatMap(one => one.lacks ?? []),

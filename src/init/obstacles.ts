@@ -57,6 +57,18 @@ export function blockingCallOf({ client, sources, files }: FoundService): Obstac
     : { kind: 'native', name: client, text: `\`${method}\` blocks the event loop` }
 }
 
+/** Detects what the simulation of librdkafka has refused. No trial then has a verdict, even if records have effects. */
+export function librdkafkaObstacleOf(observed: Observed): Obstacle | undefined {
+  const words = wordsOf(observed)
+  const name = 'librdkafka'
+  const method = /(?<= asked for )`\w+`(?= to block the event loop)/.exec(words)?.[0]
+  if (method !== undefined) return { kind: 'native', name, text: `${method} blocks the event loop` }
+  const ofSource = /the librdkafka of \S+ \S+ does not compile to WebAssembly/.exec(words)?.[0]
+  if (ofSource !== undefined) return { kind: 'native', name, text: ofSource }
+  const ofBuild = /the build of the librdkafka of .*? continues it/.exec(words)?.[0]
+  return ofBuild === undefined ? undefined : { kind: 'not-installed', name, text: ofBuild }
+}
+
 /** Detects a native add-on from the source code alone. */
 export function addOnOf(service: FoundService): Obstacle | undefined {
   return blockingCallOf(service) ?? (hasPrisma(service) && !hasAdapter(service) ? addOn(PRISMA_ENGINE) : undefined)
