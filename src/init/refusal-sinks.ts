@@ -21,12 +21,7 @@ const withUnknownFields = (draft: Draft): Draft => ({
   fields: without(draft.fields, ['entities', 'requests', 'seed']),
 })
 
-/** @param topicsInCode for a real process, in whose code no run finds the writes */
-export async function withRefusalSinks<T extends Learned>(
-  learned: T,
-  run: Run,
-  topicsInCode: readonly string[] = [],
-): Promise<T> {
+export async function withRefusalSinks<T extends Learned>(learned: T, run: Run): Promise<T> {
   const { draft, observed, hasSideEffects } = learned
   const isFed = ({ topic }: ObservedRecord): boolean => draft.feeds.some(feed => feed.topic === topic)
   const records = observed?.records.filter(one => isFed(one) && !one.isFiltered && one.sideEffects.length > 0) ?? []
@@ -34,7 +29,7 @@ export async function withRefusalSinks<T extends Learned>(
     !observed!.topics.reads.has(topic) && !observed!.topics.writes.has(topic) && !suggestsDeadLetters(topic)
   const hasOtherPath = (record: ObservedRecord): boolean =>
     observed?.hasUnusedWrites === true ||
-    topicsInCode.some(isUnused) ||
+    [...draft.writes, ...(observed?.topics.lookedUp ?? [])].some(isUnused) ||
     records.some(one => one.topic === record.topic && reachedBy(one).some(sink => !reachedBy(record).includes(sink)))
   const doubtful = records.filter(hasOtherPath)
   if (!hasSideEffects || doubtful.length === 0) return learned

@@ -19,8 +19,6 @@ import { fixedPortLearner } from './listening-port.ts'
 import { type RecordGuess, RecordShapes } from './record-shapes.ts'
 import { withoutUnusedDatabases } from './unused-databases.ts'
 import { withRefusalSinks } from '../refusal-sinks.ts'
-import { ProgramCode } from '../parsers/code/program-code.ts'
-import { topicsIn } from '../project/source-topics.ts'
 import { leftOut } from '../left-out.ts'
 import { isSameRoute } from '../requests/routers.ts'
 
@@ -44,8 +42,7 @@ export async function learnCommand(start: CommandStart, learning: Learning, firs
   const ofPort = start.canIsolate ? [fixedPortLearner(draft => start.mainOf(draft))] : []
   const learners = { starting: [new PrerequisitesLearner(), ...ofPort, start], guesses: guessesOf(start), hints }
   const tried = withoutUnusedDatabases(await learn(first, learners, { ...learning, given }))
-  const topics = topicsIn(new ProgramCode(start.found.project, start.found.files))
-  const learned = await withRefusalSinks(tried, learning.run, [...topics, ...tried.draft.writes])
+  const learned = await withRefusalSinks(tried, learning.run)
   // Routes from the project's OpenAPI file are not the user's samples, so their failures are not reported.
   if (given !== learning.given) return completed(start, { ...learned, failedSamples: [] })
   const unsent = projectRoutes(start).filter(one => !given.routes.some(other => isSameRoute(one, other)))
