@@ -11,7 +11,7 @@ import { CLIENT, dummiesIn, project } from '../../secrets/dummies.ts'
 
 afterAll(removeFolders)
 
-/** It commits before it calls, so that a report is written. */
+/** It commits before it calls, so that a report is written. Its `commitSync` makes `init` write a `command`. */
 const SERVICE = `const { readFileSync } = require('fs')
 const { Kafka } = require('${CLIENT}')
 process.loadEnvFile()
@@ -31,6 +31,7 @@ async function eachMessage({ topic, partition, message }) {
   await fetch(process.env.CHAT_URL, { method: 'POST', headers,
     body: JSON.stringify({ text: order.id, token, door: process.env.DOOR, login: order.password }) })
 }
+exports.commit = () => consumer.commitSync()
 process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
 consumer.subscribe({ topic: 'orders', fromBeginning: true })
   .then(() => consumer.run({ autoCommit: false, eachMessage }))`
