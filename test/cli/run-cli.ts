@@ -22,8 +22,10 @@ export function removeFolders(): void {
 /** Creates an empty folder, which exists until `removeFolders`. */
 export const emptyFolder = (): string => folderIn(tmpdir())
 
-/** An empty folder in which the test sees what a `command` writes. A temporary folder would be below its layer. */
-export const realFolder = (): string => folderIn(process.platform === 'linux' ? '/dev/shm' : tmpdir())
+/** Here a test sees what a `command` writes. A temporary folder would be below its layer. */
+export const REAL_FILES = process.platform === 'linux' ? '/dev/shm' : tmpdir()
+
+export const realFolder = (): string => folderIn(REAL_FILES)
 
 function folderIn(parent: string): string {
   const folder = mkdtempSync(join(parent, 'trial-cli-'))

@@ -1,12 +1,13 @@
 /** Small programs that show what an option has done to them. They note what they see in a file beside the project. */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { REAL_FILES } from '../run-cli.ts'
 
 export const RELEASED = resolve('test/released/ccbae3c2/project')
 export const SERVICE = readFileSync(join(RELEASED, 'service.cjs'), 'utf8')
 const PRODUCER = readFileSync(join(RELEASED, 'producer.cjs'), 'utf8')
 const NOTE = `const note = text => require('node:fs').appendFileSync(
-  require('node:os').tmpdir() + '/' + require('node:path').basename(process.cwd()) + '.noted', text + ' ')
+  ${JSON.stringify(REAL_FILES)} + '/' + require('node:path').basename(process.cwd()) + '.noted', text + ' ')
 `
 
 const servedClient = (body: string): string => `${NOTE}const { Kafka } = require('kafkajs')

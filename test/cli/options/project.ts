@@ -1,8 +1,8 @@
 /** The project in which the test of options runs a command line, and what can be observed afterwards. */
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { UNHARMED } from '../../trial/follow/unharmed-plan.ts'
-import { emptyFolder, ENTRY, type Outcome } from '../run-cli.ts'
+import { emptyFolder, ENTRY, type Outcome, REAL_FILES } from '../run-cli.ts'
 import { HISTORIES } from './histories.ts'
 import { PROGRAM_FILES, RELEASED, SERVICE } from './programs.ts'
 
@@ -121,9 +121,9 @@ export function observe(cwd: string, { code, stdout, stderr }: Outcome): string 
       const isShown = basename(path) === 'plan.json' || !/^(?:reports|out)\//.test(path)
       return `file ${path} ${isShown ? text().replace(/\s+/g, '') : ''}`
     })
-  const notes = existsSync(`${cwd}.noted`)
-    ? [`file noted.txt ${readFileSync(`${cwd}.noted`, 'utf8').replace(/\s+/g, '')}`]
-    : []
+  const noted = join(REAL_FILES, `${basename(cwd)}.noted`)
+  const notes = existsSync(noted) ? [`file noted.txt ${readFileSync(noted, 'utf8').replace(/\s+/g, '')}`] : []
+  rmSync(noted, { force: true })
   return [`exit ${code}`, stderr, stdout, ...files, ...notes].join('\n').replaceAll(cwd, '.')
 }
 
