@@ -1,4 +1,4 @@
-/** Small programs that show what an option has done to them. They note what they see in a file beside the project. */
+/** Small programs that show what an option has done to them. They note what they see in a real file. */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { REAL_FILES } from '../run-cli.ts'
