@@ -56,7 +56,7 @@ it('passes the correct leader, and draws and replays the ticket that the other i
 })
 
 it('tells the sends with which the wallet counts a deposit twice, for the token of the quick start', LONG, () => {
-  const [regressions] = /regressions: \['\w+']/.exec(readFileSync(join(ROOT, 'docs/start/property-suite.md'), 'utf8'))!
+  const [regressions] = /regressions: \['t\w+']/.exec(readFileSync(join(ROOT, 'docs/start/property-suite.md'), 'utf8'))!
   const runs = join(runSuite('wallet', 'wallet.test.ts', regressions, 1), 'reports/runs')
   const summary = readFileSync(join(runs, readFileSync(join(runs, 'latest'), 'utf8').trim(), 'summary.md'), 'utf8')
   for (const part of [/nonlinearizable/, /wallet\.ts:\d+/, /client\.ts:\d+/]) expect(summary).toMatch(part)
