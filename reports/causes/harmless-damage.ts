@@ -15,7 +15,7 @@ export const passesWith = (hasDamage: (run: ObservedControl) => boolean, control
     return run?.isValid === true && run.observed !== undefined && hasDamage(run.observed)
   })
 
-/** The control runs without those of `passesWith`, so that no cause is withheld. */
+/** Leaves out the control runs of `passesWith`, so that no cause is withheld. */
 export const withholdingNothing = (control: AskControl | undefined): AskControl | undefined =>
   control && (asked => (asked.kind === 'later-operations' ? undefined : control(asked)))
 

@@ -54,7 +54,7 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
       (time === firstFault?.time && time === step.time && index < firstFaultStep)
     const event = timeline.events[step.event ?? -1]
     const held = event && heldRequestOf(event, run)
-    // A hold has the id before that of the fault which it aims.
+    // A hold comes just before the fault that it aims, so its id is one lower.
     const aimed = held?.lostAt === undefined ? -1 : places.findIndex(({ fault }) => fault === held.hold + 1)
     return {
       follows: numbersOf(linked.filter(earlier => !indirect.has(earlier))),

@@ -165,7 +165,7 @@ function kafkaFootprint(
     }
   }
   const isAppended = step.told?.some(index => timeline.events[index]?.kind === 'appended') === true
-  // A send is one attempt among those of its producer to this partition.
+  // A send is one of its producer's attempts to write to this partition.
   const attempts = partitions.map(name => `${actor} sends to ${name}`)
   const isRetry = isOfLibrary(step, timeline)
   return {

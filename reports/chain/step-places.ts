@@ -46,7 +46,7 @@ export function placeOfStep(step: StoryStep, story: readonly StoryStep[], run: F
   // A step may also tell an earlier request, to which it only refers.
   const told = (step.told ?? []).flatMap(index => events[index] ?? []).filter(one => one.row > event.row)
   const from = [event, ...told].map(pointOf)
-  // The step of a send leaves its outcome to that of the append, if there is one.
+  // If the append has a step, that step tells the outcome of the send.
   const isToldLater = story.some(one => one !== step && one.code === 'appended' && one.told?.includes(step.event!))
   return { from, to: isToldLater ? from.slice(0, 1) : [...from, ...outcomeOf(step, event, run)] }
 }

@@ -4,7 +4,7 @@ import { listed } from '../../src/base/text/words.ts'
 export interface StepCauses {
   /** The numbers of the steps that it directly follows from, counted from 1. */
   readonly follows: readonly number[]
-  /** Steps behind those of `follows` that have not reached this one, such as a fault that hit only their response. */
+  /** Causes of the steps in `follows` that have not reached this one, such as a fault that hit only a response. */
   readonly except?: readonly number[]
   readonly origin?: 'fault' | 'input'
   /** The step stands for an input that it reads, because the story leaves out the send. */

@@ -35,7 +35,7 @@ export interface PageData {
 export interface StepExchange {
   /** The indices of its requests, each followed by that of its response, if there is one. */
   readonly messages: readonly number[]
-  /** Its request, if a fault has held that in its process. `row` is that of the step's event. */
+  /** Its request, if a fault has held it in the process. `row` is the row of the step's event. */
   readonly held?: {
     readonly from: string
     readonly to: string

@@ -1,4 +1,4 @@
-/** The entry point of the script of pages without a diagram, such as that of a campaign. */
+/** The entry point of the script of pages without a diagram, such as a campaign's page. */
 import { listenToPageButtons } from './page-buttons.ts'
 
 listenToPageButtons()

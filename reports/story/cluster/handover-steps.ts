@@ -113,7 +113,7 @@ function assignmentStoryStep(input: PartitionOffset, owner: Owner, timeline: Tim
 const endOf = ({ index, process }: Operation, history: readonly Operation[]): number =>
   history.find(one => one.index > index && one.process === process)?.time ?? Infinity
 
-/** Tells the commit within the transaction of an attempt. That of a member which has been removed is decisive. */
+/** Tells the commit within the transaction of an attempt. A commit by a removed member is decisive. */
 function commitStorySteps(input: PartitionOffset, attempt: Operation, removal: StoryStep | undefined, run: StoryRun) {
   const { events, messages, hosts } = run.timeline
   const client = attempt.node!
