@@ -10,19 +10,22 @@ import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
 /**
- * `scope`: the partition that the role of `target` refers to, or all partitions that have it in their ISR.
+ * `scope`: the partition that the role of `target` refers to, or all partitions that have it in their ISR,
+ * either of the `topic` of `target` or of `all` topics.
  * `controller`, in ZooKeeper mode: the administrator deletes /controller, and any broker may be elected.
  */
-const fields = { target: targetSchema, scope: z.enum(['partition', 'all', 'controller']) }
+const fields = { target: targetSchema, scope: z.enum(['partition', 'all', 'controller', 'topic']) }
 
 export const moveLeader = defineFault('move-leader', fields, {
   family: 'config',
   needs: ['admin'],
   summary: 'an administrator makes an in-sync replica the preferred leader, and has it elected; or deletes /controller',
-  describe: ({ scope }, { target }) =>
-    scope === 'controller'
-      ? 'an administrator deletes /controller, so that the brokers elect a controller'
-      : `an administrator has ${target} elected as leader${scope === 'all' ? ' wherever it is in sync' : ''}`,
+  describe({ scope, target: chosen }, { target }) {
+    if (scope === 'controller') return 'an administrator deletes /controller, so that the brokers elect a controller'
+    const topic = ('topic' in chosen && chosen.topic) || 'a topic'
+    const where = { partition: '', topic: ` of all partitions of ${topic}`, all: ' wherever it is in sync' }[scope]
+    return `an administrator has ${target} elected as leader${where}`
+  },
 
   schedule: 'apart',
   weight: 1,
@@ -37,13 +40,14 @@ export const moveLeader = defineFault('move-leader', fields, {
       world.admin.deleteControllerZnode()
       return { hosts: [controller], recordedName: `the controller, from ${controller}` }
     }
-    const moves = (scope === 'all' ? view.partitions() : [partitionOf(target, view)]).flatMap(
-      ({ topic, partition }) => {
-        if (view.leaderOf(topic, partition) === host || !view.isrOf(topic, partition).includes(host)) return []
-        const others = view.replicasOf(topic, partition).filter(replica => replica !== host)
-        return [{ topic, partition, replicas: [host, ...others] }]
-      },
-    )
+    const own = partitionOf(target, view)
+    const partitions =
+      scope === 'partition' ? [own] : view.partitions().filter(({ topic }) => scope === 'all' || topic === own.topic)
+    const moves = partitions.flatMap(({ topic, partition }) => {
+      if (view.leaderOf(topic, partition) === host || !view.isrOf(topic, partition).includes(host)) return []
+      const others = view.replicasOf(topic, partition).filter(replica => replica !== host)
+      return [{ topic, partition, replicas: [host, ...others] }]
+    })
     if (moves.length === 0) refuse('it is not an in-sync follower')
     world.admin.moveLeaders(controller, moves)
     const names = moves.map(({ topic, partition }) => partitionName(topic, partition))

@@ -14,6 +14,9 @@ const MOMENT_US = msToUs(1)
 const RESTART_US = msToUs(50)
 /** The time in which the controller elects new leaders and the brokers learn of them. */
 const ELECTION_US = msToUs(300)
+/** Outlasts an election, and ends before an offset commit that waits for its replicas times out. */
+export const STALL_FOR_MOVE_US = msToUs(1_000)
+const RESPONSE_US = msToUs(100)
 const BEYOND_TIMEOUT_US = msToUs(1_000)
 /** Longer than the retries of kafkajs. */
 const REFUSAL_MS = 15_000
@@ -122,6 +125,11 @@ export const killOf = (target: Target, durationUs = RESTART_US): FaultAction => 
 
 const brokerOf = ({ leaderOf }: Aim): Target => (leaderOf ? { role: 'leader', ...leaderOf, pick: 0 } : RECEIVER)
 
+/** Followers fetch within a millisecond, so replication must be stalled for a new leader to lack an acks=1 write. */
+const stallAtRequest = (aim: Aim, durationUs: Micros): Chain => [
+  { when: atRequest(aim), action: { kind: 'stall-replication', target: RECEIVER, durationUs } },
+]
+
 /** Injects the first group of actions at the point, and each further group at every second occurrence after it. */
 function repeated(aim: Aim, groups: readonly (readonly FaultAction[])[]): Chain {
   const later = atPoint({ ...without(aim, ['input']), nth: 2 })
@@ -162,9 +170,7 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     const crash = { when: atPoint(aim), action: killOf(brokerOf(aim), aim.brokerDownUs) }
     if (aim.leaderOf !== undefined) return [...forAMoment(aim), crash]
     if (aim.point.acks !== 1 || isBefore(aim)) return [...drop(aim), crash]
-    // Followers fetch within a millisecond, so replication must be stalled for a crash to lose an acks=1 write.
-    const stall = { kind: 'stall-replication', target: RECEIVER, durationUs: aim.brokerDownUs } as const
-    return [{ when: atRequest(aim), action: stall }, crash]
+    return [...stallAtRequest(aim, aim.brokerDownUs), crash]
   },
 
   refuse(aim) {
@@ -188,6 +194,16 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   },
 
   'move-leader'(aim) {
+    const { acks, scope: topic } = aim.point
+    if (acks === 1 && !isBefore(aim) && topic !== undefined && aim.leaderOf === undefined) {
+      // The first response may come from another broker than the stalled one, which then needs a moment longer.
+      const when = { ...atPoint(aim), nth: 1, since: 0, after: RESPONSE_US }
+      const target = { role: 'spared-broker', topic, pick: 0 } as const
+      return [
+        ...stallAtRequest(aim, STALL_FOR_MOVE_US),
+        { when, action: { kind: 'move-leader', target, scope: 'topic' } },
+      ]
+    }
     const action: FaultAction = aim.leaderOf
       ? { kind: 'move-leader', target: { role: 'isr-follower', ...aim.leaderOf, pick: 0 }, scope: 'partition' }
       : { kind: 'move-leader', target: { role: 'other-broker', pick: 0 }, scope: 'all' }

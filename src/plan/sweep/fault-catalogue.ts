@@ -155,7 +155,12 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     hitsBroker: true,
     runsLast: true,
     family: 'config',
-    ofRecord: all => all.filter(one => one.kind === 'fetch' || (isBefore(one) && isAtBroker(one))),
+    // A crash after a write with acks=1 may take the coordinator with it, so that the record comes again and hides the
+    // loss. A move of that topic alone loses the write, and disturbs no consumer.
+    ofRecord: all => [
+      ...all.filter(one => isAfter(one) && one.acks === 1),
+      ...all.filter(one => one.kind === 'fetch' || (isBefore(one) && isAtBroker(one))),
+    ],
     ofStart: point => isAt(point, 'before', POSITION_APIS),
   },
   isolate: {

@@ -3,13 +3,14 @@
  * message is the injection point of the next fault, it holds the message back and starts the procedure of that fault
  * (see `fault-procedures.ts`).
  */
-import { type Millis, msToUs } from '../../../base/time.ts'
+import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import type { FaultAction } from '../../../nemesis/fault.ts'
 import type { Hold } from '../../../service/hosting/process/contract.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
 import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import type { AimedFault, Experiment } from '../../../plan/sweep/experiment.ts'
+import { STALL_FOR_MOVE_US } from '../../../plan/sweep/experiment-faults.ts'
 import { FAULT_PROCEDURES, injectActions } from './fault-procedures.ts'
 import { isOfStart, pointName } from '../../../config/injection-point.ts'
 import type { InterceptedMessage, LiveCluster } from '../live-cluster.ts'
@@ -18,7 +19,7 @@ import { reactionsForRecord } from './fault-reactions.ts'
 import { StepTargets } from '../../../service/hosting/injection/step-targets.ts'
 
 /** Replication stalls beyond the broker's session timeout, so that a follower without the records becomes leader. */
-const REPLICATION_STALL_US = msToUs(3_500)
+const STALL_FOR_CRASH_US = msToUs(3_500)
 
 const withoutPort = (origin: string): string => origin.replace(/:\d+$/, '')
 
@@ -77,7 +78,8 @@ export class FaultInjector {
     const { cluster } = this
     const next = this.plan.experiment[this.injectedCount]
     if (next === undefined || !this.isArmed) return undefined
-    if (next.fault === 'crash') this.delayReplication(next.point, intercepted)
+    if (next.fault === 'crash') this.delayReplication(next.point, intercepted, STALL_FOR_CRASH_US)
+    if (next.fault === 'move-leader') this.delayReplication(next.point, intercepted, STALL_FOR_MOVE_US)
     const target = this.targetOf(next, intercepted)
     if (target === undefined || this.isForOtherHost(next, intercepted)) return undefined
     this.isWeak = this.preferredTargets?.includes(target) === false
@@ -127,16 +129,13 @@ export class FaultInjector {
   }
 
   /**
-   * Stalls replication just before the send after which the broker is to crash. Followers fetch within a millisecond,
+   * Stalls replication just before the send after which the leader is to change. Followers fetch within a millisecond,
    * so otherwise a send with acks=1 would never be lost.
    */
-  private delayReplication(crashPoint: string, { point, message, peer }: InterceptedMessage): void {
-    const precedesCrash = point.startsWith('before') && crashPoint.split(/ #| for /)[0] === `after ${message.name}`
-    if (!precedesCrash || message.acks !== 1 || !message.ids.some(id => this.targetsAt(crashPoint).includes(id))) return
-    this.cluster.applyInput([
-      'fault',
-      { kind: 'stall-replication', target: { host: peer! }, durationUs: REPLICATION_STALL_US },
-    ])
+  private delayReplication(faultPoint: string, { point, message, peer }: InterceptedMessage, durationUs: Micros): void {
+    const precedesFault = point.startsWith('before') && faultPoint.split(/ #| for /)[0] === `after ${message.name}`
+    if (!precedesFault || message.acks !== 1 || !message.ids.some(id => this.targetsAt(faultPoint).includes(id))) return
+    this.cluster.applyInput(['fault', { kind: 'stall-replication', target: { host: peer! }, durationUs }])
   }
 
   /**

@@ -141,9 +141,12 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (context: FaultCo
   },
 
   /** Moves the leadership to another broker before the message arrives. */
-  async 'move-leader'({ cluster, peer, inject }) {
+  async 'move-leader'({ cluster, peer, inject, message: { acks, scope: topic }, point }) {
     const [successor] = otherBrokers(cluster, peer)
-    inject({ kind: 'move-leader', target: { host: successor! }, scope: 'all' })
+    if (acks === 1 && point.startsWith('after') && topic !== undefined) {
+      const pick = brokersOf(cluster.trial.plan.cluster).findIndex(({ host }) => host === successor)
+      inject({ kind: 'move-leader', target: { role: 'any-broker', topic, pick }, scope: 'topic' })
+    } else inject({ kind: 'move-leader', target: { host: successor! }, scope: 'all' })
     await cluster.sleep(ELECTION_MS)
   },
 }
