@@ -135,7 +135,8 @@ export async function evidenceOfFailures(
   if (asUserWorkload(workload) === undefined || !result.drained) return []
   const seenFor = seenRuns(observed, workload)
   const varied = inVariant(workload, plan.variant)
-  const failures = result.findings.filter(one => isFailure(one) && !isCut(one, result))
+  // Once the definition has an entry, its own checks list all their findings.
+  const failures = result.findings.filter(one => isFailure(one) && (one.isUsers === true || !isCut(one, result)))
   return withControls({ plan, result }, workload, control =>
     failures.flatMap(finding => evidenceIn(finding, seenFor(finding, control), varied)),
   )

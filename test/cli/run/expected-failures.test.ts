@@ -61,6 +61,7 @@ const wallet = (name, expectedFailures, env) => defineService({
 })
 export default { workloads: [
   shop('new', []),
+  shop('many', [], {}, { entry: './shipper.cjs', records: [20, 20] }),
   shop('accepted', [loss]),
   shop('skips', [loss], { SKIPS: '1' }),
   shop('expired', [{ ...loss, expires: '2020-02-29' }]),
@@ -93,6 +94,7 @@ const run = (name: string, scenario: string, ...flags: readonly string[]) =>
 
 it.each([
   ['new', KILL, 1, "{ anomaly: 'never-handled', input: 'orders', cause: 'commit-before-work', reason: '' },"],
+  ['many', 'refuse before POST /shipments', 1, "{ anomaly: 'never-handled', input: 'orders', cause: "],
   ['expired', KILL, 1, 'of expired expired after 2020-02-29'],
   ['blind-check', KILL, 2, '[check-accepts-damage]'],
   ['real', KILL, 0, 'real failed as expected with never-handled'],
