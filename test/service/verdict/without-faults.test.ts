@@ -163,6 +163,10 @@ describe('a sink that the definition does not list', () => {
         sinks: { 'table inbox': {} },
       },
     ],
+    [
+      'a call is never made',
+      { handle: all, baseline: { unreachedWrites: [{ text: 'POST (main.js:7)', kind: undefined, table: undefined }] } },
+    ],
     ['another table is never written', { handle: all, baseline: { tables: ['table set_aside', 'table bills'] } }],
   ])('may hold rejections if %s', async (_, model) => {
     expect(await whyOf(model)).toMatchObject(unknown('sink-role-needed', "'table set_aside': {}"))

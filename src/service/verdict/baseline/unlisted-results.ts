@@ -43,8 +43,10 @@ export function unlistedResult(
     const other = withoutCredentials(results.find(one => takesPlaceOf(exclusive[0]!, one))!)
     return problemOf(exclusive, sinks, `Input that reaches ${withoutCredentials(exclusive[0]!)} misses ${other}`)
   }
+  // Input that reaches no listed result may have missed a write of any kind, such as a call.
+  const onlyResults = reached.filter(own => !own.some(isListed)).flat()
   for (const { kind, text } of unusedWrites(run, sinks)) {
-    const instead = unlisted.filter(sink => parseSink(sink).kind === kind)
+    const instead = unlisted.filter(sink => onlyResults.includes(sink) || parseSink(sink).kind === kind)
     if (instead.length > 0) return problemOf(instead, sinks, `No input reaches ${text}`)
   }
   return undefined
