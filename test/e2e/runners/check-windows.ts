@@ -90,10 +90,10 @@ function assertReplayed(output: string): void {
   assert.doesNotMatch(output, SEARCHED)
 }
 
-function printed(name: 'replay' | 'keep', output: string): string {
+function replayCommandIn(output: string): string {
   assert.match(output, FOUND)
   assert.match(output, SEARCHED)
-  return new RegExp(`^ +${name} +(.*?)\\r?$`, 'm').exec(output)![1]!
+  return /^ +replay +(.*?)\r?$/m.exec(output)![1]!
 }
 
 const seenIn = (output: string): readonly string[] => output.match(/\bseen [^\r\n]*/g) ?? []
@@ -118,11 +118,11 @@ try {
   assert.match(misplaced, /Kafka Trial cannot load its package oxc-parser on linux/)
   console.log('ok: packages for another platform are not blamed on the service')
 
-  const command = printed('replay', onWindows(1, 'npx vitest run'))
+  const command = replayCommandIn(onWindows(1, 'npx vitest run'))
   console.log('ok: the suite finds its bug')
   assertReplayed(onWindows(1, command))
   console.log('ok: its replay command shows the bug')
-  const token = /'(.*)'/.exec(printed('keep', onLinux(1, 'npx vitest run')))![1]
+  const token = /TRIAL_REPLAY=(\S+)/.exec(replayCommandIn(onLinux(1, 'npx vitest run')))![1]
   assertReplayed(onWindows(1, `set TRIAL_REPLAY=${token}&& npx vitest run`))
   console.log('ok: a token from Linux shows the bug')
 } finally {
