@@ -10,6 +10,7 @@ const ORDERS = [{ name: 'orders' }]
 const tables = (...all: string[]) => ({ migrations: all.map(table => `CREATE TABLE ${table}`).join('; ') })
 
 const COPIED_TICKETS: Lines = { sinks: { 'topic tickets': { delivery: 'at-least-once' } } }
+const ERASED: Lines = { sinks: { 'table addresses': {}, 'table users': {} } }
 
 /** Takes only the input of a service of the check `state`, and none of its other lines. */
 function ofState(service: string): Lines {
@@ -34,8 +35,8 @@ const WITH_POSTGRES: readonly Described[] = [
   faultyOfState('balance-beside-ledger'),
   correctOfState('derived-key', 'hashed-id'),
   faultyOfState('hashed-id'),
-  correctOfState('erasure', 'half-deleted'),
-  faultyOfState('half-deleted'),
+  { ...correctOfState('erasure', 'half-deleted'), printed: ERASED },
+  { ...faultyOfState('half-deleted'), printed: ERASED },
   correctOfState('stored-offsets', 'window-in-memory'),
   { name: 'window-in-memory', definition: ofState('window-in-memory'), expected: [...LOST, 'wrong-state'] },
   faultyOfState('fallback-value'),

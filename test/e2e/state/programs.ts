@@ -33,6 +33,7 @@ const WITH_MISTAKE: Readonly<Record<string, Definition>> = {
         seed: id => ({ users: { id: `user-${id}` }, addresses: { user_id: `user-${id}` } }),
       },
     ],
+    sinks: { 'table addresses': {}, 'table users': {} },
   },
   'hashed-id': {
     env,
