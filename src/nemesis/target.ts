@@ -133,10 +133,6 @@ const ROLES = {
     find: ({ view, leader, namesPartition }) =>
       view.ensemble.serverOf((namesPartition ? leader : view.activeController) ?? ''),
   },
-  'spared-broker': {
-    describe: () => 'a broker that the earlier fault has not hit',
-    find: ({ view, affected, choose }) => choose(view.brokers.filter(host => host !== affected)),
-  },
 } as const satisfies Record<string, RoleDefinition>
 
 export type Role = keyof typeof ROLES

@@ -130,6 +130,14 @@ const stallAtRequest = (aim: Aim, durationUs: Micros): Chain => [
   { when: atRequest(aim), action: { kind: 'stall-replication', target: RECEIVER, durationUs } },
 ]
 
+/** @param point of a Produce request, whose name has the topic even if the request has only its id */
+export const moveAwayFrom = (target: Target, point: string): FaultAction => ({
+  kind: 'move-leader',
+  target,
+  scope: 'away',
+  topic: point.split(' ')[2]!,
+})
+
 /** Injects the first group of actions at the point, and each further group at every second occurrence after it. */
 function repeated(aim: Aim, groups: readonly (readonly FaultAction[])[]): Chain {
   const later = atPoint({ ...without(aim, ['input']), nth: 2 })
@@ -194,15 +202,11 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   },
 
   'move-leader'(aim) {
-    const { acks, scope: topic } = aim.point
-    if (acks === 1 && !isBefore(aim) && topic !== undefined && aim.leaderOf === undefined) {
+    if (aim.point.acks === 1 && !isBefore(aim) && aim.leaderOf === undefined) {
       // The first response may come from another broker than the stalled one, which then needs a moment longer.
       const when = { ...atPoint(aim), nth: 1, since: 0, after: RESPONSE_US }
-      const target = { role: 'spared-broker', topic, pick: 0 } as const
-      return [
-        ...stallAtRequest(aim, STALL_FOR_MOVE_US),
-        { when, action: { kind: 'move-leader', target, scope: 'topic' } },
-      ]
+      const action = moveAwayFrom({ role: 'struck', pick: 0 }, aim.point.name)
+      return [...stallAtRequest(aim, STALL_FOR_MOVE_US), { when, action }]
     }
     const action: FaultAction = aim.leaderOf
       ? { kind: 'move-leader', target: { role: 'isr-follower', ...aim.leaderOf, pick: 0 }, scope: 'partition' }

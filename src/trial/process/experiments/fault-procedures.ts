@@ -6,7 +6,7 @@ import { type Millis, msToUs, US_PER_MS } from '../../../base/time.ts'
 import { brokersOf } from '../../../config/cluster.ts'
 import type { FaultAction } from '../../../nemesis/fault.ts'
 import { UNTIL_HEALED } from '../../../nemesis/faults/define-fault.ts'
-import { killOf } from '../../../plan/sweep/experiment-faults.ts'
+import { killOf, moveAwayFrom } from '../../../plan/sweep/experiment-faults.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import type { InterceptedMessage } from '../live-cluster.ts'
 import type { LiveSimulation } from '../live-simulation.ts'
@@ -141,12 +141,10 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (context: FaultCo
   },
 
   /** Moves the leadership to another broker before the message arrives. */
-  async 'move-leader'({ cluster, peer, inject, message: { acks, scope: topic }, point }) {
+  async 'move-leader'({ cluster, peer, inject, message, point }) {
     const [successor] = otherBrokers(cluster, peer)
-    if (acks === 1 && point.startsWith('after') && topic !== undefined) {
-      const pick = brokersOf(cluster.trial.plan.cluster).findIndex(({ host }) => host === successor)
-      inject({ kind: 'move-leader', target: { role: 'any-broker', topic, pick }, scope: 'topic' })
-    } else inject({ kind: 'move-leader', target: { host: successor! }, scope: 'all' })
+    if (message.acks === 1 && point.startsWith('after')) inject(moveAwayFrom({ host: peer! }, point))
+    else inject({ kind: 'move-leader', target: { host: successor! }, scope: 'all' })
     await cluster.sleep(ELECTION_MS)
   },
 }
