@@ -1,7 +1,9 @@
 /** Shrinks a failure together with its conditions, its input variant and its clocks. What remains explains it. */
 import type { Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
+import { asService } from '../../workloads/kinds.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
+import { withDeploysOnly } from '../plan/conditions/catalogue/clock-skew.ts'
 import { type Fails, neededParts, partsOf, smallestValues } from '../plan/conditions/needed-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../plan/conditions/with-conditions.ts'
 import { withListedFaults } from '../plan/nemesis-plan.ts'
@@ -34,7 +36,34 @@ export async function shrinkWithConditions(failed: FailedTrial, options: ShrinkF
   const { shrinkBudget } = options
   const reserved = Math.min(CLOCKS_BUDGET, Math.floor(shrinkBudget / 4))
   const shrunk = await shrinkPlan(failed, { ...options, shrinkBudget: shrinkBudget - reserved })
-  return withSmallestSkew(shrunk, inVariant(failed.workload, shrunk.plan.variant), options)
+  const workload = inVariant(failed.workload, shrunk.plan.variant)
+  return withoutNeedlessSkew(await withSmallestSkew(shrunk, workload, options), workload, options)
+}
+
+/**
+ * A run without `clockSkew` also lacks its deploys, so it cannot show that the clocks matter. If the failure stays with
+ * equal clocks, the deploys become faults of the plan, and are tested like any others.
+ */
+async function withoutNeedlessSkew(
+  shrunk: ShrunkFailure,
+  workload: Workload,
+  options: ShrinkFailureOptions,
+): Promise<ShrunkFailure> {
+  const service = asService(workload)?.facts
+  const { conditions, skewedHosts } = shrunk.plan
+  if (service === undefined || conditions?.clockSkew === undefined || skewedHosts?.length !== 0) return shrunk
+  const rest = (spent: number): ShrinkFailureOptions => ({
+    ...options,
+    shrinkBudget: Math.max(0, options.shrinkBudget - spent),
+    onExecution: count => options.onExecution?.(spent + count),
+  })
+  const search = new InputSearch({ ...shrunk, workload }, rest(shrunk.executions))
+  const isKept = await search.fails(withDeploysOnly(shrunk.plan, service))
+  const spent = shrunk.executions + search.executions
+  if (!isKept) return { ...shrunk, executions: spent }
+  const again = await shrinkPlan(search.smallest, rest(spent))
+  const removed = [...shrunk.removed, ...again.removed]
+  return { ...again, before: shrunk.before, removed, executions: spent + again.executions }
 }
 
 async function withSmallestSkew(
@@ -131,8 +160,11 @@ class InputSearch {
     this.sameFailure = new SameFailure(failed.finding, failed.result, plan => this.run(plan))
   }
 
-  async failsUnder(parts: ConditionsAndVariant): Promise<boolean> {
-    const plan = withConditions(this.smallest.plan, parts)
+  failsUnder(parts: ConditionsAndVariant): Promise<boolean> {
+    return this.fails(withConditions(this.smallest.plan, parts))
+  }
+
+  async fails(plan: Plan): Promise<boolean> {
     const result = await this.run(plan)
     // Titles quote the input, which conditions and variants change.
     const finding = result?.findings.find(other => keepsFailure(plan, this.failed.finding, other, true))

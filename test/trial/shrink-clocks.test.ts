@@ -1,6 +1,8 @@
 /** Tests that a failure names a wrong clock only if it needs one, with the fewest hosts and the smallest skew. */
+import { resolve } from 'node:path'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { defineWorkload, type ScriptContext, type Workload } from '../../src/index.ts'
+import { defineService, defineWorkload, type ScriptContext, type Workload } from '../../src/index.ts'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import { DAY, HOUR } from '../../src/plan/conditions/units.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
@@ -14,6 +16,7 @@ import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { type RunCandidate, shrinkClocks } from '../../src/trial/shrink-clocks.ts'
 import { shrinkWithConditions } from '../../src/trial/shrink-conditions.ts'
 import { type FailedTrial, unshrunk } from '../../src/trial/shrink-failure.ts'
+import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { LONG, NIGHTLY } from '../long.ts'
 
@@ -79,6 +82,32 @@ it('keeps only the deploy of `clockSkew` if the plan also fails with equal clock
   const shrunk = await shrinkClocks({ ...failed, plan }, async () => failed.result)
   expect(shrunk.plan.skewedHosts).toEqual([])
   expect((await resolveToken(unshrunk(shrunk).token!, [failed.workload])).plan.skewedHosts).toEqual([])
+})
+
+it('blames a deploy, and not `clockSkew`, if the clocks do not matter', LONG, async () => {
+  const workload = defineService({
+    name: 'counter',
+    entry: resolve('test/service/programs/counts-in-memory.cjs'),
+    instances: 1,
+    generator: fc.constant({ f: 'next' }),
+    checkers: [
+      {
+        name: 'unique',
+        *check(history) {
+          const numbers = history.flatMap(({ type, f, value }) => (type === 'ok' && f === 'next' ? [value] : []))
+          if (new Set(numbers).size < numbers.length) yield { anomaly: 'repeated', title: 'A number came twice.' }
+        },
+      },
+    ],
+  })
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: 'counter', scenario: [], operations: 6 }
+  const plan = { ...(await planOfSeed('1', options, workload)), conditions: { clockSkew: 100 } }
+  const shrunk = await shrinkWithConditions(await failureOf(plan, workload), { shrinkBudget: 100 })
+  expect(shrunk.plan.conditions).toBeUndefined()
+  expect(shrunk.plan.faults).toMatchObject([{ action: { kind: 'deploy' } }])
+  expect(shrunk.remaining).toContainEqual(
+    expect.objectContaining({ element: expect.objectContaining({ kind: 'fault' }), without: 'passes' }),
+  )
 })
 
 it('claims nothing if the run with right clocks has no verdict, or did not take place', async () => {

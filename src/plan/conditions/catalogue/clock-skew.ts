@@ -5,6 +5,7 @@
  */
 import { below, draw32 } from '../../../base/random.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
+import type { ServiceFacts } from '../../../config/conditions.ts'
 import type { Plan } from '../../plan.ts'
 import type { Condition } from '../condition.ts'
 import {
@@ -17,6 +18,7 @@ import {
   withServerSettings,
 } from '../gaps.ts'
 import { HOUR, MINUTE } from '../units.ts'
+import { withConditions } from '../with-conditions.ts'
 
 /** Only the records within this interval are sent together, which preserves the pauses that other conditions add. */
 const GATHERED_US = msToUs(2_000)
@@ -36,6 +38,12 @@ export const clockSkew: Condition = {
   describe: amount => `clocks differ by ${amount} during a deploy`,
   hides: HIDDEN_BY_RESTART,
   apply: (plan, _, { restarts }) => (restarts ? withHandover(plan) : plan),
+}
+
+/** Replaces the condition by its deploys, as ordinary faults. */
+export function withDeploysOnly({ skewedHosts: _, ...plan }: Plan, service: ServiceFacts): Plan {
+  const { clockSkew: skew = 0, ...conditions } = plan.conditions ?? {}
+  return withConditions(clockSkew.apply!(plan, skew, service), { conditions, variant: plan.variant })
 }
 
 /**
