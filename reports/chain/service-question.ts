@@ -3,7 +3,15 @@ import { type Cause, isSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { builtInEvidence, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { findSubject } from '../story/find-subject.ts'
-import { isAboutId, isBaselineError, reportsMissingResult, MAX_INPUTS, followedIds } from '../story/finding-fields.ts'
+import {
+  isAboutId,
+  isBaselineError,
+  reportsMissingResult,
+  MAX_INPUTS,
+  followedIds,
+  mostInputs,
+  ownRecords,
+} from '../story/finding-fields.ts'
 import { rowActivity } from '../story/service/row-activity.ts'
 import { touchesSink } from '../story/service/row-match.ts'
 import type { ServiceRun } from '../story/service/service-run.ts'
@@ -70,12 +78,13 @@ function idsInQuestion(run: InputRun): readonly string[] {
   const idsOf = (some: typeof deliveries): string[] => [...new Set(some.map(({ input }) => input.id))]
   const requests = idsOf(deliveries.filter(({ record, input }) => !record && isAboutId(finding, Number(input.id))))
   if (requests.length > 0) return requests.slice(0, 1)
-  const subject = findSubject(finding, [], timeline)?.record
+  const subject = ownRecords(finding).length > 1 ? undefined : findSubject(finding, [], timeline)?.record
   const records = subject ? [{ key: subject.partition, offset: subject.offset }] : (finding.records ?? [])
   const named = deliveries.filter(({ record }) =>
     records.some(({ key, offset }) => key === record?.partition && offset === record.offset),
   )
-  if (records.length > 0 || builtInEvidence(finding).limit !== undefined) return idsOf(named).slice(0, MAX_INPUTS)
+  if (records.length > 0 || builtInEvidence(finding).limit !== undefined)
+    return idsOf(named).slice(0, mostInputs(finding))
   // The finding names no input. Shrinking has left few, or else those that came again are the most likely.
   const { unread = [] } = builtInEvidence(finding)
   const isDone = ({ record }: (typeof deliveries)[number]): boolean =>

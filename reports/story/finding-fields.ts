@@ -91,8 +91,14 @@ function stringsIn(value: Json, depth: number): string[] {
   return Object.values(value).flatMap(part => stringsIn(part, depth - 1))
 }
 
-/** A story about more records than this is too hard to follow. The HTML report lists them all. */
+/** Of the records that may only have to do with a finding, such as all writers of a row, a story follows so many. */
 export const MAX_INPUTS = 3
+
+/** The records that a user's check has named. A story follows all of them. */
+export const ownRecords = ({ isBuiltIn, records = [] }: Finding): NonNullable<Finding['records']> =>
+  isBuiltIn ? [] : records
+
+export const mostInputs = (finding: Finding): number => Math.max(MAX_INPUTS, ownRecords(finding).length)
 
 /**
  * Returns the ids of the inputs that the story follows. Many inputs may write one row, and the checker can only guess

@@ -2,7 +2,7 @@
  * Builds the first steps in the story of a user's code, which show the records and requests that the failure is about.
  */
 import { type PartitionOffset, containsRecord } from './find-subject.ts'
-import { followedIds, MAX_INPUTS } from './finding-fields.ts'
+import { followedIds, mostInputs } from './finding-fields.ts'
 import { type StoryStep, untimedStep } from './story.ts'
 import { namedRecords } from './finding-events.ts'
 import { short, type UserRun } from './action.ts'
@@ -52,7 +52,7 @@ export function sentStorySteps(run: UserRun): StoryStep[] {
   }
   return inputs
     .filter(input => !input.isRequest && isNamed(input))
-    .slice(0, MAX_INPUTS)
+    .slice(0, mostInputs(finding))
     .map(input => {
       const { id, host, time, operation } = input
       const text = `${host} sends record ${id} to ${destination(input)}`
