@@ -4,7 +4,7 @@
  */
 import type { Workload } from '../../workloads/contract.ts'
 import { earlyLine } from '../replay/early-line.ts'
-import { type Home, homeOf, reproduceLines } from '../replay/reproduce-lines.ts'
+import { type Home, homeOf, reproduceLines, seedWithOptions } from '../replay/reproduce-lines.ts'
 import type { SeededFailure } from '../replay/run-store/report-failure.ts'
 import { DEFAULT_OUT } from '../replay/run-store/write-artifacts.ts'
 import { trialCommand } from '../replay/shell-command.ts'
@@ -50,12 +50,14 @@ export class Announcer {
     const { failure } = summary
     if (failure === undefined) return
     this.unexplained = summary.index
-    const { workload } = this.definitionOf(failure)
+    const { workload, home } = this.definitionOf(failure)
     const reason = reasonOf(workload.name, failure.finding)
     if (!this.reasons.has(reason)) {
       this.reasons.add(reason)
       this.announced.add(summary.index)
-      this.output.warn(earlyLine(failure, workload, `seed ${seedOfFailure(failure)}`))
+      const { plan, origin }: SeededFailure = failure
+      const seed = origin === undefined ? plan.seed : seedWithOptions(origin, home)
+      this.output.warn(earlyLine(failure, workload, `seed ${seed}`))
     }
     this.update(summary)
   }

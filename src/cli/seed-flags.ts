@@ -9,11 +9,9 @@ import { originOf } from '../replay/plan-of-origin.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { UnusedOptions } from '../base/unused-options.ts'
 import { checkNamedConditions } from '../campaign/request/command-settings.ts'
-import {
-  type GenerateFlags,
-  generateOptionsOf,
-  withDefaultConfiguration,
-} from '../campaign/request/generate-settings.ts'
+import { type GenerateFlags, generateOptionsOf, withDefaultConfiguration } from '../replay/generate-settings.ts'
+import type { GivenOptions } from '../campaign/replay/find-origin.ts'
+import { optionsOfFlags } from '../replay/seed-settings.ts'
 import { supports } from '../config/service-runtimes.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
@@ -23,6 +21,7 @@ import { isService } from '../config/workload-kind.ts'
 export interface SeedFlags extends GenerateFlags {
   readonly workload?: string
   readonly checkers?: string
+  readonly risks?: boolean
   readonly input?: string
   readonly derived?: string
 }
@@ -34,6 +33,7 @@ export function withSeedFlags(command: Command): Command {
   const before = command.options.length
   withGenerateFlags(command.option('--workload <NAME>', 'generate the trial of the seed for this workload'))
     .option('--checkers <LIST>', 'checkers and groups; default: all')
+    .option('--no-risks', 'the campaign has left out the runs that only look for risks')
     .option('--input <SEED>', 'the small input that an experiment of a service shares with others')
     .option('--derived <CODE>', 'how the search derived the trial from another, and options that have no flag')
   for (const option of command.options.slice(before)) if (option.attributeName() !== 'fix') option.helpGroup(HEADING)
@@ -46,6 +46,20 @@ export const withoutWorkload = (command: Command): UnusedOptions => ({
   hint: 'a token, a run folder and a seed that ran in this folder need neither',
   isRefused: true,
 })
+
+/** A short seed names its workload, and all that the campaign has derived. */
+export const besideShortSeed: UnusedOptions = {
+  flags: ['--input', '--derived'],
+  why: 'is for a plain seed',
+  hint: 'give only the flags that are printed beside this seed',
+  isRefused: true,
+}
+
+/** `--fix` may be a flag of the campaign, or may ask for a replay with that fix. */
+export const optionsBesideSeed =
+  (flags: SeedFlags): GivenOptions =>
+  async workload =>
+    [{ ...flags, fix: [] }, flags].map(one => optionsOfFlags(one, workload))
 
 /** @throws TrialError('usage' | 'config') */
 export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonly Workload[]): SeedOrigin {

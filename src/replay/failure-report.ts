@@ -37,7 +37,7 @@ import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { withControls } from '../trial/explain/cause-controls.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
-import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
+import { type Home, homeOf, pinned, reproduceLines, seedWithOptions } from './reproduce-lines.ts'
 import { damageIn, limitFor, riskFinding } from '../trial/users/damage-risks.ts'
 import { notesOf, noteTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
@@ -47,7 +47,6 @@ import { explain } from '../trial/explain/explain-finding.ts'
 import { withLastFaultTested } from '../trial/explain/last-fault.ts'
 import { seenRuns } from '../trial/explain/seen-run.ts'
 import type { TracedContinuation, TracedReference } from '../trial/running-trial.ts'
-import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 import { isService } from '../config/workload-kind.ts'
 import { asUserWorkload } from '../../workloads/kinds.ts'
 import type { RecordedWrite } from '../../reports/story/service/recorded-writes.ts'
@@ -295,7 +294,7 @@ function reproduceSection({ plan, token, file, origin }: ReportRequest, home: Ho
   const expect = pinned(finding, plan, home)
   return {
     expect,
-    ...(origin && { portableSeed: portableSeedOf(origin) }),
+    ...(origin && { portableSeed: seedWithOptions(origin, home) }),
     ...reproduceLines({ home, origin, file, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
   }
 }

@@ -10,9 +10,9 @@ import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
 import { isExperimentToken, isToken } from '../base/names/token-form.ts'
 import { findConfigFile } from '../trial/input/load-config.ts'
-import { seedArguments } from './seed-arguments.ts'
+import { flagsBeside, seedArguments, settingsBeside } from './seed-arguments.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
-import { pathHere, trialCommand } from './shell-command.ts'
+import { pathHere, quote, trialCommand } from './shell-command.ts'
 import { testCommand } from './test-command.ts'
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 
@@ -93,6 +93,20 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
 /** @param name a token or a path */
 export const regressionsOption = (name: string): string => `regressions: [${inCode(name)}]`
 
+/** A portable seed with the options of its campaign: as flags, or as those of `runTrials` if a test has the workload. */
+export function seedWithOptions(origin: SeedOrigin, home: Home): string {
+  const seed = portableSeedOf(origin)
+  if (home !== 'test' && testOf(home) === undefined) return [seed, ...flagsBeside(origin).map(quote)].join(' ')
+  const options = Object.entries(settingsBeside(origin)).map(([name, value]) => `${name}: ${optionValue(name, value)}`)
+  return options.length === 0 ? seed : `${seed} with { ${options.join(', ')} }`
+}
+
+function optionValue(name: string, value: string | boolean): string {
+  if (typeof value === 'boolean' || name === 'ops' || name === 'brokers') return String(value)
+  if (!['faults', 'defect', 'fix', 'checkers'].includes(name) || value === 'none') return quoted(value)
+  return `[${value.split(',').map(quoted).join(', ')}]`
+}
+
 /**
  * The command that replays a seed on any machine; undefined if the file that defines the workload is not known.
  * @param isUntested the trial lacked a fault or condition that the user required, which no flag of a replay can say
@@ -103,7 +117,7 @@ export function seedCommand(origin: SeedOrigin, home: Home, isUntested = false):
   if (test !== undefined) return testCommand(test, portableSeedOf(origin))
   return trialCommand(
     'replay',
-    ...(isUntested ? [portableSeedOf(origin)] : seedArguments(origin)),
+    ...(isUntested ? [portableSeedOf(origin), ...flagsBeside(origin)] : seedArguments(origin)),
     ...configFlags(home),
   )
 }

@@ -71,6 +71,9 @@ export const reportedViolation = ({ isReported }: Reproduction, findings: readon
 /** The run can be read, but belongs to none of the given workloads. */
 export class UnknownWorkload extends TrialError {}
 
+/** A short seed belongs to one of the workloads, but to a campaign with other options than the given ones. */
+export class OtherOptions extends TrialError {}
+
 /** @throws UnknownWorkload */
 export function workloadNamed(name: string, workloads: readonly Workload[]): Workload {
   const workload = workloads.find(one => one.name === name)

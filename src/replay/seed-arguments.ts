@@ -9,14 +9,17 @@ import { TrialError } from '../base/trial-error.ts'
 import { conditionsText } from '../plan/conditions/named-conditions.ts'
 import { ALL_FAMILIES, type GenerateOptions, hasClusterFamilies } from '../plan/generate-options.ts'
 import { experimentText } from '../plan/sweep/experiment.ts'
-import { seedOriginSchema, type SeedOrigin } from '../stored/seeds/seed-origin.ts'
+import { flagOf } from '../config/service-runtimes.ts'
+import { runBitsOf } from '../stored/seeds/short-seed.ts'
+import { type SeedSettings, seedOriginSchema, type SeedOrigin } from '../stored/seeds/seed-origin.ts'
 
 const PREFIX = 'd1'
 const MAX_BYTES = 100_000
 
 type Options = Required<GenerateOptions>
+type OfWorkload = Pick<SeedOrigin, 'isService' | 'options'>
 /** Each returns false for a value that `runTrials` takes and the flag does not. */
-type Flags = { readonly [K in keyof Options]?: (value: Options[K], origin: SeedOrigin) => string[] | false }
+type Flags = { readonly [K in keyof Options]?: (value: Options[K], origin: OfWorkload) => string[] | false }
 
 const FLAGS: Flags = {
   metadata: mode => ['--metadata', mode],
@@ -43,12 +46,25 @@ const FLAGS: Flags = {
   exotic: (isOn, { isService }) => isOn && isService === true && ['--exotic'],
 }
 
+/** The flag that gives this option, with its value. */
+export const flagOfOption = (name: string, origin: OfWorkload): string[] | undefined =>
+  FLAGS[name as keyof Options]?.(origin.options[name as keyof Options] as never, origin) || undefined
+
+/** The settings that a replay needs beside the portable seed. Only a short seed needs any. */
+export const settingsBeside = ({ place, ...origin }: SeedOrigin): SeedSettings =>
+  (place?.runBits === runBitsOf(origin) && place.settings) || {}
+
+export const flagsBeside = (origin: SeedOrigin): string[] =>
+  Object.entries(settingsBeside(origin)).flatMap(([name, value]) =>
+    typeof value === 'string' ? [flagOf(name), value] : value ? flagOf(name) : flagOf(`no-${name}`),
+  )
+
 export function seedArguments(origin: SeedOrigin): string[] {
   const { seed, workload, checkers, descent, isFollowed } = origin
   const flags = ['--workload', workload]
   let options: object | undefined
   for (const [name, value] of Object.entries(origin.options).sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const flag = FLAGS[name as keyof Options]?.(value as never, origin)
+    const flag = flagOfOption(name, origin)
     if (flag) flags.push(...flag)
     else options = { ...options, [name]: value }
   }

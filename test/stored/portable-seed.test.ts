@@ -62,6 +62,7 @@ it('it is refused as a base seed, unlike a text that only resembles it', () => {
 })
 
 const SMALL = { brokers: 1, simTime: '300ms', shrinkBudget: 2 }
+const NO_FAULTS = { brokers: '1', simTime: '300ms', faults: 'none' }
 const messageOf = (failing: Promise<unknown>): Promise<string> =>
   failing.then(
     () => 'no error',
@@ -87,10 +88,12 @@ it.each([{ faults: ['clock'] }, { scenario: 'kill after Produce words' }] as con
     })
     const [seed] = seedsIn(await messageOf(runTrials({ workload, ...SMALL, ...options, out: emptyFolder() })))
     const [first] = histories.splice(0)
-    await replayToken(seed!, { workloads: [workload], expect: 'check-failed', out: emptyFolder() })
-    expect(histories[0]).toBe(first)
-    const pinned = runTrials({ workload, seeds: 0, regressions: [seed!], out: emptyFolder() })
+    const pinned = runTrials({ workload, ...SMALL, ...options, seeds: 0, regressions: [seed!], out: emptyFolder() })
     await expect(pinned).rejects.toThrow('check-failed')
+    expect(histories[0]).toBe(first)
+    await expect(replayToken(seed!, { workloads: [workload], expect: 'valid', out: emptyFolder() })).rejects.toThrow(
+      'needs the options',
+    )
   },
 )
 
@@ -101,13 +104,16 @@ it('unknown trials print seeds and a token that repeat them, and share one repor
   const message = await messageOf(runTrials({ workload, ...SMALL, faults: [], seeds: 2, out }))
   const names = [...seedsIn(message), ...message.match(/\w+/g)!.filter(isToken)]
   expect(names, message).toHaveLength(3)
-  for (const name of names)
-    await expect(replayToken(name, { workloads: [workload], expect: 'valid', out: emptyFolder() })).rejects.toThrow(
-      'is unknown',
-    )
+  for (const name of names) {
+    const pinned = runTrials({ workload, ...SMALL, faults: [], seeds: 0, regressions: [name], out: emptyFolder() })
+    await expect(pinned).rejects.toThrow('is unknown')
+  }
   const reports = filesIn(out).filter(file => file.endsWith('report.json'))
   expect(reports.map(file => JSON.parse(readFileSync(`${out}/${file}`, 'utf8')))).toMatchObject([
-    { verdict: { badge: 'UNKNOWN' }, reproduce: { portableSeed: names[0], token: names[2] } },
+    {
+      verdict: { badge: 'UNKNOWN' },
+      reproduce: { portableSeed: expect.stringContaining(`${names[0]} with {`), token: names[2] },
+    },
   ])
 })
 
@@ -126,7 +132,9 @@ it('the seed of an experiment that ends with an error has its fault', LONG, asyn
     for (let count = 0; count < 10; count++) await writer(context)
   })
   const [seed] = seedsIn(await messageOf(runTrials({ workload, faults: ['kill'], seeds: 1, out: emptyFolder() })))
-  expect((await originOfSeed(seed!, [workload])).options.scenario).toMatchObject([{ fault: 'kill' }])
+  expect((await originOfSeed(seed!, [workload], { faults: 'kill' })).options.scenario).toMatchObject([
+    { fault: 'kill' },
+  ])
 })
 
 it('a warning about a valid trial has a portable seed', LONG, async () => {
@@ -134,7 +142,9 @@ it('a warning about a valid trial has a portable seed', LONG, async () => {
   const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => log.mockRestore())
   await runTrials({ workload, ...SMALL, faults: [], seeds: 1, verbose: true, out: emptyFolder() })
-  const origins = await Promise.all(seedsIn(log.mock.calls.join()).map(seed => originOfSeed(seed, [workload])))
+  const origins = await Promise.all(
+    seedsIn(log.mock.calls.join()).map(seed => originOfSeed(seed, [workload], NO_FAULTS)),
+  )
   expect(origins).toMatchObject([{ workload: 'writing' }])
 })
 
@@ -143,8 +153,10 @@ it('a seed warns if a changed definition gives it another plan', LONG, async () 
   const [seed] = seedsIn(await messageOf(failing))
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
+  vi.stubEnv('TRIAL_REPLAY', seed)
+  onTestFinished(() => void vi.unstubAllEnvs())
   for (const partitions of [1, 2]) {
-    await replayToken(seed!, { workloads: [writing(writer, partitions)], expect: 'valid', out: emptyFolder() })
+    await runTrials({ workload: writing(writer, partitions), ...SMALL, faults: [], out: emptyFolder() })
     expect(warn).toHaveBeenCalledTimes(partitions - 1)
   }
 })
@@ -163,8 +175,10 @@ variants.each([
     .map(line => JSON.parse(line) as TrialRecord)
   const { digest, failure } = trials.find(one => one.failure?.isRepeated === false)!
   const [seed] = seedsIn(failure!.text)
+  const printed = /^ {2}seed +(.*)$/m.exec(failure!.text)![1]
+  expect(printed).toContain('--no-risks')
   expect('scenario' in failure!.origin!.options).toBe(kind === 'an experiment')
-  const [replay] = await runAll(copy, `replay ${seed} --no-report --verbose`)
+  const [replay] = await runAll(copy, `replay ${printed} --no-report --verbose`)
   expect(replay).toMatchObject({ code: 1, stdout: expect.stringContaining(digest) })
   expect(replay!.stderr).not.toContain(seed)
 })

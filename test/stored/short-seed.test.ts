@@ -2,13 +2,14 @@
 import { resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import { baseSeedOf } from '../../src/campaign/request/campaign-settings.ts'
-import { generateOptionsOf } from '../../src/campaign/request/generate-settings.ts'
+import { generateOptionsOf } from '../../src/replay/generate-settings.ts'
 import { createTrialRunner } from '../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { originOfRun } from '../../src/campaign/subjects/simulation/run-origin.ts'
 import { defineService } from '../../src/index.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { intactWords } from '../../src/replay/intact-words.ts'
-import { UnknownWorkload } from '../../src/replay/reproduction.ts'
+import { seedWithOptions } from '../../src/replay/reproduce-lines.ts'
+import { OtherOptions, UnknownWorkload } from '../../src/replay/reproduction.ts'
 import { originIn, portableSeedOf } from '../../src/stored/seeds/portable-seed.ts'
 import type { SeedOrigin } from '../../src/stored/seeds/seed-origin.ts'
 import { shortSeedIn } from '../../src/stored/seeds/short-seed.ts'
@@ -40,16 +41,31 @@ it.each([
   ['0123456789abcdef0123456789abcdef01234567', 5, {}],
 ])('gives trial %#, with its options, where no file has it', async (baseSeed, index, flags) => {
   const origin = originAt(baseSeed, index, flags)
-  expect(await originOfSeed(portableSeedOf(origin), BUILT_IN_WORKLOADS)).toEqual({ ...origin, planBits: 0 })
+  expect(await originOfSeed(portableSeedOf(origin), BUILT_IN_WORKLOADS, flags)).toEqual({ ...origin, planBits: 0 })
+})
+
+it('has its options beside it, and is refused without them or with others', async () => {
+  const origin = originAt('a', 5, { faults: 'crash,kill', brokers: '1', simTime: '2s', beyondBudget: true })
+  const seed = portableSeedOf(origin)
+  expect(seed.length).toBeLessThanOrEqual(24)
+  expect(seedWithOptions(origin, 'package')).toBe(
+    `${seed} --beyond-budget --brokers 1 --sim-time 2000ms --faults crash,kill`,
+  )
+  expect(seedWithOptions(origin, 'test')).toBe(
+    `${seed} with { beyondBudget: true, brokers: 1, simTime: '2000ms', faults: ['crash', 'kill'] }`,
+  )
+  for (const flags of [{}, { brokers: '1' }])
+    await expect(originOfSeed(seed, BUILT_IN_WORKLOADS, flags)).rejects.toThrow(OtherOptions)
 })
 
 it('keeps its meaning', () => {
-  expect(shortSeedIn('a_s3DfiPth1WorjMA9')).toEqual({
-    place: { baseSeed: 'a', index: 4, runBits: 38_011, workloads: 1 },
+  expect(shortSeedIn('1_s35ZEy4nsGLYK8Zd')).toEqual({
+    place: { baseSeed: '1', index: 1, runBits: 556_943, workloads: 1 },
     isSeededByName: false,
-    workloadBits: 1_003,
-    planBits: 5_035,
-    buildBits: 53_820,
+    workloadBits: 402,
+    settingsBits: 0,
+    planBits: 45_679,
+    buildBits: 63_143,
   })
 })
 

@@ -9,7 +9,7 @@ import { findSource, findTarget, type ReplayTarget } from '../../campaign/replay
 import { replayedFailure } from '../../campaign/replay/failing-trial.ts'
 import { pastedNames } from '../../replay/pasted-names.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
-import { UnknownWorkload } from '../../replay/reproduction.ts'
+import { OtherOptions, UnknownWorkload } from '../../replay/reproduction.ts'
 import { reportFailure } from '../../replay/run-store/report-failure.ts'
 import { REPLAY_VARIABLE, REQUEST_VARIABLE, type TestRequest } from '../../replay/test-command.ts'
 import { shrinkWithConditions } from '../../trial/shrink-conditions.ts'
@@ -29,8 +29,8 @@ export async function replayIfAsked(replaying: ReplayInTest): Promise<TrialResul
   const { workloads, output } = replaying
   const [name = given] = pastedNames([given], 1).names
   const target = await targetOf(name, replaying)
-  if (target === undefined) {
-    output.warn(`${REPLAY_VARIABLE} names a trial of another workload, so ${workloads[0]?.name} runs as usual`)
+  if (typeof target === 'string') {
+    output.warn(`${REPLAY_VARIABLE} names a trial ${target}, so ${workloads[0]?.name} runs as usual`)
     return undefined
   }
   const request = JSON.parse(process.env[REQUEST_VARIABLE] ?? '{}') as Partial<TestRequest>
@@ -62,16 +62,20 @@ export async function replayIfAsked(replaying: ReplayInTest): Promise<TrialResul
   }
 }
 
-async function targetOf(name: string, { workloads, out, output }: ReplayInTest): Promise<ReplayTarget | undefined> {
+type OtherTrial = 'of another workload' | 'with other options'
+
+async function targetOf(name: string, replaying: ReplayInTest): Promise<ReplayTarget | OtherTrial> {
+  const { workloads, out, output, options } = replaying
   const warnings: string[] = []
   const warn = (sentence: string): void => void warnings.push(sentence)
   try {
-    const target = await findTarget({ source: findSource(name, [out], warn), workloads }, warn, 'code')
-    if (!(await isOf(target, workloads))) return undefined
+    const target = await findTarget({ source: findSource(name, [out], warn), workloads, options }, warn, 'code')
+    if (!(await isOf(target, workloads))) return 'of another workload'
     for (const sentence of warnings) output.warn(sentence)
     return target
   } catch (error) {
-    if (error instanceof UnknownWorkload) return undefined
+    if (error instanceof UnknownWorkload) return 'of another workload'
+    if (error instanceof OtherOptions) return 'with other options'
     if (!(error instanceof TrialError)) throw error
     throw new TrialError(error.code, `${REPLAY_VARIABLE}: ${error.message} (${error.hint})`, error.hint)
   }

@@ -3,6 +3,7 @@ import type { TestCase } from '../../../reports/report-model.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isPortableSeed, isToken } from '../../base/names/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import type { GivenOptions } from '../../campaign/replay/find-origin.ts'
 import { findSource, findTarget, type ReplayTarget } from '../../campaign/replay/find-target.ts'
 import { replay } from '../../campaign/replay/replay.ts'
 import { type Replayed, shows } from '../../campaign/replay/replayed.ts'
@@ -25,6 +26,8 @@ export interface ReplayInTest extends Pick<ReplayOptions, 'expect' | 'exact' | '
   readonly signal: AbortSignal | undefined
   /** Set if the test defines the workloads. */
   readonly test: TestCase | undefined
+  /** Those of the `runTrials` that replays. */
+  readonly options?: GivenOptions
   readonly scope: TestScope
   readonly output: TestOutput
 }
@@ -33,14 +36,18 @@ const isExact = ({ exact, expect }: ReplayInTest): boolean => exact === true || 
 
 /** @param isRegression the run is kept to guard against a bug */
 export async function replayNamed(name: string, replaying: ReplayInTest, isRegression = false): Promise<TrialResult> {
-  const { workloads, out, output } = replaying
+  const { workloads, out, output, options } = replaying
   const source = findSource(name, [out], output.warn)
   if (source !== name && !isPortableSeed(name)) {
     const what = typeof source === 'string' ? 'run' : 'seed'
     output.warn(`${what} ${name} replays only while '${out}' has it: keep its token instead`)
   }
   // A recording shows its anomaly whatever the code is now, so it cannot test a fix.
-  const target = await findTarget({ source, workloads }, output.warn, isExact(replaying) ? 'recording' : 'code')
+  const target = await findTarget(
+    { source, workloads, options },
+    output.warn,
+    isExact(replaying) ? 'recording' : 'code',
+  )
   if (isRegression && target.kind === 'plan' && target.reproduction.isOtherTrial === true) throw uselessSeed(name)
   const replayed = await replayTarget(target, replaying)
   return checkReplay(target, name, replayed, { ...replaying, isKept: source === name })

@@ -108,11 +108,16 @@ function withScenarios(
 }
 
 function replayingOf(
-  { workloads, out, switches, test }: CampaignRequest,
-  { config }: RunTrialsOptions,
+  request: CampaignRequest,
+  { config, at }: RunTrialsOptions,
   caller: Pick<ReplayInTest, 'scope' | 'signal'>,
 ): ReplayInTest {
-  return { ...caller, expect: 'valid', workloads, config, out, switches, test, output: new TestOutput() }
+  const { workloads, out, switches, test, generate } = request
+  const options = async () =>
+    typeof at === 'string'
+      ? (await scenariosAt(at, request)).map(scenario => ({ ...request, generate: { ...generate, scenario } }))
+      : [request]
+  return { ...caller, expect: 'valid', workloads, config, out, switches, test, options, output: new TestOutput() }
 }
 
 async function replayRegressions({ regressions = [], config }: RunTrialsOptions, replaying: ReplayInTest) {

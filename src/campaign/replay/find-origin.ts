@@ -7,23 +7,39 @@ import { findWorkload } from '../../../workloads/index.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { trialSeed } from '../../plan/seed-random.ts'
-import { UnknownWorkload } from '../../replay/reproduction.ts'
+import { OtherOptions, UnknownWorkload } from '../../replay/reproduction.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
-import { type ShortSeed, workloadBitsOf } from '../../stored/seeds/short-seed.ts'
+import { settingsBitsOf, type ShortSeed, workloadBitsOf } from '../../stored/seeds/short-seed.ts'
+import { type DecidingOptions, optionsOfFlags, settingsOfOptions } from '../../replay/seed-settings.ts'
 import { createTrialRunner } from '../subjects/simulation/campaign-trial.ts'
 import { optionsAt } from '../subjects/simulation/run-origin.ts'
+
+/** The options that the campaign of a seed may have had, as the user has repeated them. */
+export type GivenOptions = (workload: Workload) => Promise<readonly DecidingOptions[]>
 
 /** @throws TrialError if no workload has that run, so that no other trial is ever taken for it */
 export async function originOfShortSeed(
   word: string,
-  { workloadBits, isSeededByName, place, ...recorded }: ShortSeed,
+  { workloadBits, settingsBits, isSeededByName, place, ...recorded }: ShortSeed,
   workloads: readonly Workload[],
+  given?: GivenOptions,
 ): Promise<SeedOrigin> {
   const named = workloads.filter(one => workloadBitsOf(one.name) === workloadBits && supports(one, 'deterministic'))
+  let hasOptions = false
   for (const workload of named) {
-    const origin = await originAt(isSeededByName ? { ...place, baseSeed: workload.name } : place, workload)
-    if (origin !== undefined) return { ...origin, ...recorded }
+    const all = settingsBits === 0 ? [optionsOfFlags({}, workload)] : ((await given?.(workload)) ?? [])
+    for (const options of all.filter(one => settingsBitsOf(settingsOfOptions(one, workload)) === settingsBits)) {
+      hasOptions = true
+      const origin = await originAt(isSeededByName ? { ...place, baseSeed: workload.name } : place, workload, options)
+      if (origin !== undefined) return { ...origin, ...recorded }
+    }
   }
+  if (named.length > 0 && !hasOptions)
+    throw new OtherOptions(
+      'usage',
+      `seed ${word} needs the options that its campaign had`,
+      'give them as they are printed beside the seed, to `trial replay` or to runTrials; a token needs none',
+    )
   // A built-in workload may have the hash of another one's name by chance.
   const own = named.find(one => one !== findWorkload(one.name))
   if (own !== undefined)
@@ -39,9 +55,13 @@ export async function originOfShortSeed(
   )
 }
 
-async function originAt(place: ShortSeed['place'], workload: Workload): Promise<SeedOrigin | undefined> {
+async function originAt(
+  place: ShortSeed['place'],
+  workload: Workload,
+  options: DecidingOptions,
+): Promise<SeedOrigin | undefined> {
   let found: SeedOrigin | undefined
-  const runTrial = await createTrialRunner(optionsAt(place, workload), [workload], {
+  const runTrial = await createTrialRunner(optionsAt(place, options), [workload], {
     onRun(origin) {
       if (origin.place?.runBits === place.runBits) found ??= origin
       if (found !== undefined) throw new Error('the run is found')

@@ -15,11 +15,14 @@ import { findShortId } from '../../stored/run-folders/short-ids.ts'
 import { storedRun, tokenIn } from '../../stored/run-folders/stored-runs.ts'
 import { findReproduction, type Reproduction, UnknownWorkload } from '../../replay/reproduction.ts'
 import { supports } from '../../config/service-runtimes.ts'
+import type { GivenOptions } from './find-origin.ts'
 
 export interface RunSource {
   /** A token or a path, or the trial of a seed. */
   readonly source: string | FoundSeed | UnloggedSeed
   readonly workloads: readonly Workload[]
+  /** For a short seed whose campaign had options. */
+  readonly options?: GivenOptions | undefined
 }
 
 /** A plan runs in the simulation, even if it is a recording. The other kinds start real processes. */
@@ -82,11 +85,11 @@ export async function findTarget(given: RunSource, warn: Warn, prefers?: 'code' 
   return { kind: 'plan', reproduction }
 }
 
-async function withOrigin({ source, workloads }: RunSource) {
+async function withOrigin({ source, workloads, options }: RunSource) {
   if (typeof source === 'string' || !('short' in source)) return { source, workloads }
   // It loads all that a campaign needs, which no other replay has to wait for.
   const { originOfShortSeed } = await import('./find-origin.ts')
-  return { source: seedOfOrigin(await originOfShortSeed(source.word, source.short, workloads)), workloads }
+  return { source: seedOfOrigin(await originOfShortSeed(source.word, source.short, workloads, options)), workloads }
 }
 
 function processesOf(token = '', isolate?: boolean): ReplayTarget | undefined {

@@ -4,7 +4,7 @@ import { isShipped } from '../../../workloads/index.ts'
 import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../../base/names/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
-import { generateOptionsOf } from '../../campaign/request/generate-settings.ts'
+import { generateOptionsOf } from '../../replay/generate-settings.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
 import { unusedByFaults, withoutIsolation } from '../../campaign/request/unused-settings.ts'
 import { isPin } from '../../replay/replay-pin.ts'
@@ -12,13 +12,14 @@ import type { Reproduction } from '../../replay/reproduction.ts'
 import { findTarget, type ReplayTarget } from '../../campaign/replay/find-target.ts'
 import { showBaseline } from '../../campaign/replay/replay-progress.ts'
 import { findOrigin } from '../../replay/run-store/find-seed.ts'
+import { shortSeedIn } from '../../stored/seeds/short-seed.ts'
 import { LATEST } from '../../stored/run-folders/stored-runs.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { takesRuns } from '../takes-runs.ts'
 import { PROGRAM_FLAGS, withProgramFlags } from '../client/program-flags.ts'
 import { clusterBugOption } from '../cluster-bug-option.ts'
 import { runAction } from '../command-context.ts'
-import { checkFlags } from '../given-flags.ts'
+import { checkFlags, givenFlags } from '../given-flags.ts'
 import { inspectOption } from '../inspect.ts'
 import { CONSENT_FLAGS, ISOLATION_FLAGS } from '../isolation-flags.ts'
 import { loadWorkloads } from '../load-workloads.ts'
@@ -27,7 +28,14 @@ import type { CliOutput } from '../output.ts'
 import { findRunOfTest, runInTest, unusedInTest } from '../replay/run-in-test.ts'
 import { isLook, type ReplayFlags, showReplay } from '../replay/show-replay.ts'
 import { withReporters } from '../reporters/reporter-option.ts'
-import { originOfFlags, type SeedFlags, withoutWorkload, withSeedFlags } from '../seed-flags.ts'
+import {
+  besideShortSeed,
+  optionsBesideSeed,
+  originOfFlags,
+  type SeedFlags,
+  withoutWorkload,
+  withSeedFlags,
+} from '../seed-flags.ts'
 import {
   SERVICE_FLAGS,
   type ServiceFlags,
@@ -88,7 +96,10 @@ export function defineReplay(command: Command): void {
       const words = wordsBehindDashes().slice(command.args.length > wordsBehindDashes().length ? 0 : 1)
       const flags = { ...typed, ownService: await typedService(typed, words) }
       const isGenerated = flags.workload !== undefined
-      checkFlags(command, output, [!isGenerated && withoutWorkload(command), ...conflicts(flags)])
+      const short = shortSeedIn(input)
+      const ofSeed = withoutWorkload(command)
+      const takesOptions = short !== undefined && short.settingsBits !== 0
+      checkFlags(command, output, [!isGenerated && (takesOptions ? besideShortSeed : ofSeed), ...conflicts(flags)])
       const ofTest = isGenerated ? undefined : await findRunOfTest(input, flags)
       if (ofTest !== undefined) {
         checkFlags(command, output, [unusedInTest(command, ['--exact', '--inspect-brk'])])
@@ -96,10 +107,21 @@ export function defineReplay(command: Command): void {
       }
       const named = await (isGenerated ? findGenerated : findRun)(input, flags, output)
       const endProgress = showBaseline(output)
-      const target = await findTarget(named, text => output.warn(text)).finally(endProgress)
+      // A log here may have the seed, but flags that contradict it must not be ignored.
+      const hasOptions = takesOptions && givenFlags(command).some(flag => ofSeed.flags.includes(flag))
+      const source = hasOptions ? { word: input, short } : named.source
+      const target = await findTarget({ ...named, source, options: optionsBesideSeed(flags) }, text =>
+        output.warn(text),
+      ).finally(endProgress)
       checkFlags(command, output, unusedBy(target, named, flags))
       // A generated plan already has its fixes.
-      return showReplay(target, named, isGenerated ? { ...flags, fix: [] } : flags, output)
+      const ofCampaign = takesOptions && target.kind === 'plan' && target.reproduction.origin?.place?.settings?.['fix']
+      return showReplay(
+        target,
+        named,
+        isGenerated || ofCampaign === flags.fix?.join() ? { ...flags, fix: [] } : flags,
+        output,
+      )
     }),
   )
 }
@@ -108,7 +130,7 @@ async function findGenerated(seed: string, flags: Flags, output: CliOutput): Pro
   if (isToken(seed) || isExperimentToken(seed) || isLibraryToken(seed) || !/^[\w-]+$/.test(seed) || seed === LATEST)
     throw new TrialError('usage', '--workload is only for a seed', 'tokens and run folders name their workload')
   if (isPortableSeed(seed))
-    throw new TrialError('usage', 'this seed names its workload and options', 'leave out --workload and those options')
+    throw new TrialError('usage', 'this seed names its workload', 'give it as it is printed, without --workload')
   const loaded = await loadWorkloads(flags)
   const origin = originOfFlags(seed, flags, loaded.workloads)
   return { ...loaded, source: findOrigin(origin, foldersOfRuns(flags.out, loaded.config), text => output.warn(text)) }

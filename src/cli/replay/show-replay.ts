@@ -1,6 +1,6 @@
 /** Runs a replay for `trial replay` or `trial client TOKEN`, shows it, and writes the files that flags ask for. */
 import { ExitCode } from '../../base/exit-code.ts'
-import { knownIssueIds } from '../../campaign/request/generate-settings.ts'
+import { knownIssueIds } from '../../replay/generate-settings.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import type { ReplayTarget } from '../../campaign/replay/find-target.ts'

@@ -85,7 +85,8 @@ export function seedOfOrigin(origin: SeedOrigin, config?: string): FoundSeed {
 
 /** The folder of a report that has this portable seed. */
 export function runOfPortableSeed(text: string, outs: readonly string[]): string | undefined {
-  const seedsIn = (run: string) => orNone(() => [readReportFile(join(run, MODEL_FILE)).reproduce.portableSeed])
+  const seedsIn = (run: string) =>
+    orNone(() => [readReportFile(join(run, MODEL_FILE)).reproduce.portableSeed?.split(' ')[0]])
   // In reverse order, the folder of a shrunk failure (`t6...`) comes before that of a replayed seed (`seed-...`).
   return outs
     .flatMap(out => orNone(() => readdirSync(out).sort().reverse()).map(name => join(out, name)))

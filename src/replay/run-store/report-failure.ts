@@ -18,11 +18,10 @@ import { explainMasks } from '../../service/hosting/secrets/explain-masks.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { type ReportRequest, type TracedRun, traceRun } from '../failure-report.ts'
 import { findRegressionPoint } from '../regression-point.ts'
-import { homeOf, reproduceLines } from '../reproduce-lines.ts'
+import { homeOf, reproduceLines, seedWithOptions } from '../reproduce-lines.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
-import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
 import { entryLine, whyNoEntry } from '../../config/expected-failure.ts'
 import { evidenceOfFailures } from '../../trial/expected/expect-failures.ts'
@@ -207,7 +206,7 @@ export function withoutReport(
     ...acceptLines(summary.accept),
     ...field('note', summary.clusterNote),
     ...field('warning', ...explainMasks([finding.title, finding.contradiction], plan)),
-    ...field('seed', origin && portableSeedOf(origin)),
+    ...field('seed', origin && seedWithOptions(origin, home)),
     ...closingLines(null, command),
   ].join('\n')
   return { ...summary, ...clocks, report: null, command, text }

@@ -8,6 +8,9 @@ import { type Descent, variationSchema } from '../../plan/vary-plan.ts'
 
 export const ORIGIN_FORMAT = 2
 
+/** Settings of `trial run` by their names in `runTrials`, with the values that their flags take. */
+export type SeedSettings = Readonly<Record<string, string | boolean>>
+
 /** All that a campaign needs to come to one of its runs again. */
 export interface CampaignPlace {
   readonly baseSeed: string
@@ -16,10 +19,8 @@ export interface CampaignPlace {
   readonly workloads: number
   /** Tells which run of the trial it is (`runBitsOf`). */
   readonly runBits: number
-  /** The options that the user has given, without those that the campaign has chosen for the run. */
-  readonly options?: Partial<GenerateOptions>
-  readonly checkers?: readonly string[]
-  readonly skipsRisks?: true
+  /** What the user has set, if anything. A short seed has only a hash of it, so a replay must be given it again. */
+  readonly settings?: SeedSettings
 }
 
 export interface SeedOrigin {
@@ -68,8 +69,7 @@ export const placeSchema = z.object({
   index: count,
   workloads: count.check(z.minimum(1)),
   runBits: count,
-  options: z.optional(optionsSchema),
-  checkers: z.optional(z.array(text)),
+  settings: z.optional(z.record(text, z.union([text, z.boolean()]))),
 }) as Schema as Schema<CampaignPlace>
 
 export const seedOriginSchema = z.object({

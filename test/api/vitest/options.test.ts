@@ -2,7 +2,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { replayToken } from '../../../src/api/vitest/replay-token.ts'
 import type { TrialError } from '../../../src/base/trial-error.ts'
-import { generateOptionsOf } from '../../../src/campaign/request/generate-settings.ts'
+import { generateOptionsOf } from '../../../src/replay/generate-settings.ts'
 import { defineService, defineWorkload } from '../../../src/index.ts'
 import { runTrials, type RunTrialsOptions } from '../../../src/api/vitest/index.ts'
 import { TestOutput } from '../../../src/api/vitest/test-output.ts'

@@ -114,11 +114,25 @@ describe('a failure (of this test)', LONG, () => {
     await expect(runTrials({ ...options, workload: writing(() => true) })).rejects.toThrow(/^TRIAL_REPLAY: /)
   })
 
+  it('has a seed for TRIAL_REPLAY, which skips no trial with other options', async () => {
+    const { line, warn } = await failure()
+    const [seed, options] = line('seed').split(' with ')
+    expect(options).toBe("{ brokers: 1, simTime: '300ms', faults: 'none' }")
+    vi.stubEnv('TRIAL_REPLAY', seed)
+    const run = (more: object) => runTrials({ ...SMALL, workload: writing(() => true), out: emptyFolder(), ...more })
+    expect(await run({ seeds: 2 })).toMatchObject({ trials: 1 })
+    expect(await run({ seeds: 2, simTime: '400ms' })).toMatchObject({ trials: 2 })
+    expect(warn.mock.calls.join()).toContain('names a trial with other options')
+  })
+
   it('has a seed that is refused in `regressions` once it gives another trial, unless a release printed it', async () => {
     const { line, warn } = await failure()
-    const run = (seed: string, partitions: number) =>
-      runTrials({ workload: writing(() => true, { partitions }), seeds: 0, regressions: [seed], out: emptyFolder() })
-    const origin = await originOfSeed(line('seed'), [writing(() => true)])
+    const run = (seed: string, partitions: number) => {
+      const workload = writing(() => true, { partitions })
+      return runTrials({ workload, ...SMALL, seeds: 0, regressions: [seed], out: emptyFolder() })
+    }
+    const flags = { brokers: '1', simTime: '300ms', faults: 'none' }
+    const origin = await originOfSeed(line('seed').split(' ')[0]!, [writing(() => true)], flags)
     const ofBuild = (buildBits: number): string => portableSeedOf({ ...origin, buildBits })
     await run(line('seed'), 1)
     await run(ofBuild(1), 1)

@@ -49,7 +49,8 @@ describe("a user's workload that fails in each trial", LONG, () => {
     })
     expect(events.join(' ')).toMatch(/^run found shrinks .*run text run( run)*$/)
     expect(hasWhatIf(failures[0]!.report!)).toBe(true)
-    expect(warn.mock.calls[0]).toEqual([`found doom in doomed, seed ${seedOf(failures[0]!)}: It had to be.`])
+    const seed = `${seedOf(failures[0]!)} with { simTime: '200ms', faults: 'none', ops: 2 }`
+    expect(warn.mock.calls[0]).toEqual([`found doom in doomed, seed ${seed}: It had to be.`])
   })
 
   it('is announced once by runTrials, with a seed that fails again', async () => {

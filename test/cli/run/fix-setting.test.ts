@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import { expect, it } from 'vitest'
 import { arrangeWords } from '../../../src/cli/arrange-words.ts'
-import { type GenerateFlags, generateOptionsOf } from '../../../src/campaign/request/generate-settings.ts'
+import { type GenerateFlags, generateOptionsOf } from '../../../src/replay/generate-settings.ts'
 import { withGenerateFlags } from '../../../src/cli/generate-flags.ts'
 import { mergeSettings } from '../../../src/cli/settings.ts'
 import type { TrialConfig } from '../../../src/trial/input/load-config.ts'

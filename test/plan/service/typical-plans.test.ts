@@ -1,6 +1,6 @@
 /** Tests the plans that services get by default, and the options that ask for more. */
 import { expect, it } from 'vitest'
-import { type GenerateFlags, generateOptionsOf } from '../../../src/campaign/request/generate-settings.ts'
+import { type GenerateFlags, generateOptionsOf } from '../../../src/replay/generate-settings.ts'
 import { CLUSTER_KINDS, definitionOf } from '../../../src/nemesis/fault.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'

@@ -1,7 +1,7 @@
 /** Tests which parts of a service's campaign are reported as switched off by its flags. */
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { generateOptionsOf } from '../../../../src/campaign/request/generate-settings.ts'
+import { generateOptionsOf } from '../../../../src/replay/generate-settings.ts'
 import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { disabledParts } from '../../../../src/campaign/subjects/simulation/disabled-parts.ts'
 

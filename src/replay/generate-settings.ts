@@ -1,11 +1,11 @@
 /** Reads the settings that control how plans are generated. An invalid value gives one sentence with a suggestion. */
-import type { Workload } from '../../../workloads/contract.ts'
-import { MAX_OPERATIONS } from '../../config/workload.ts'
-import { conditionsOf } from '../../plan/conditions/named-conditions.ts'
-import { DEFECTS, type DefectId } from '../../catalogue/defects.ts'
-import { KNOWN_ISSUES, type KnownIssueId } from '../../catalogue/known-issues/known-issues.ts'
-import { MAX_BROKERS } from '../../config/given-settings.ts'
-import { CLUSTER_FAMILIES } from '../../nemesis/fault.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { MAX_OPERATIONS } from '../config/workload.ts'
+import { conditionsOf } from '../plan/conditions/named-conditions.ts'
+import { DEFECTS, type DefectId } from '../catalogue/defects.ts'
+import { KNOWN_ISSUES, type KnownIssueId } from '../catalogue/known-issues/known-issues.ts'
+import { MAX_BROKERS } from '../config/given-settings.ts'
+import { CLUSTER_FAMILIES } from '../nemesis/fault.ts'
 import {
   ALL_FAMILIES,
   CONFIGURATIONS,
@@ -14,12 +14,12 @@ import {
   type FaultRate,
   type GenerateOptions,
   hasClusterFamilies,
-} from '../../plan/generate-options.ts'
-import { SIMULATED_FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
-import { scenarioOf, type ScenarioStep } from '../../plan/sweep/scenario.ts'
-import { TrialError } from '../../base/trial-error.ts'
-import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
-import { METADATA_MODES } from '../../config/cluster.ts'
+} from '../plan/generate-options.ts'
+import { SIMULATED_FAULT_NAMES, faultNamed } from '../plan/sweep/fault-catalogue.ts'
+import { scenarioOf, type ScenarioStep } from '../plan/sweep/scenario.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { duration, oneOf, wholeNumber } from '../base/setting-values.ts'
+import { METADATA_MODES } from '../config/cluster.ts'
 
 export interface GenerateFlags {
   readonly metadata?: string
