@@ -21,7 +21,7 @@ import { ORIGIN_FORMAT, type SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { isService } from '../config/workload-kind.ts'
 import { withStoredSends } from '../stored/plans/stored-sends.ts'
 
-export const defaultsOf = (workload: Workload): GenerateOptions => ({
+const defaultsOf = (workload: Workload): GenerateOptions => ({
   ...DEFAULT_GENERATE_OPTIONS,
   workload: workload.name,
   families: isService(workload) ? ALL_FAMILIES : CLUSTER_FAMILIES,
