@@ -84,6 +84,7 @@ const WITH_POSTGRES: readonly Described[] = [
       feeds: [{ name: 'payments' }],
       postgres: tables('payments (id int PRIMARY KEY)'),
     },
+    printed: { sinks: { 'POST http://mail.example/send': {}, 'table payments': {} } },
     expected: LOST,
   },
   {
@@ -144,7 +145,13 @@ const WITHOUT_POSTGRES: readonly Described[] = [
         feeds: [{ name: 'orders', value: id => ({ id }) }],
         writes: [{ name: 'retry' }, { name: 'dead' }],
       },
-      printed: { sinks: { 'topic retry': { role: 'bookkeeping' }, 'topic dead': { role: 'dead-letter' } } },
+      printed: {
+        sinks: {
+          'PUT http://shop.test/orders/{id}': {},
+          'topic retry': { role: 'bookkeeping' },
+          'topic dead': { role: 'dead-letter' },
+        },
+      },
     },
     { name: 'unawaited-retry', env: { MISTAKE: 'unawaited retry' }, expected: LOST },
   ),
