@@ -52,7 +52,10 @@ export const VALUE_EXEMPTIONS = {
  * damage is a risk.
  */
 export interface DamageLimits {
-  /** How many steps may become dead letters although they get their results without faults. */
+  /**
+   * How many steps may become dead letters although they get their results without faults. They do not count in a run
+   * with a failure response that the definition does not list.
+   */
   readonly deadLetters?: number
   /**
    * How many of those may have changed a row without their id, such as a balance. A retry would change it again.
@@ -70,7 +73,11 @@ export interface DamageLimits {
    * @default 0 after it has joined
    */
   readonly skippedRecords?: number
-  /** How many finished records may be handled again, or left out of commits, without a reason such as a crash. */
+  /**
+   * How many finished records may be handled again, or left out of commits, without a reason such as a crash. With only
+   * generated operations, a repeated statement is not seen, nor a call or send without a word that is unique to its
+   * input.
+   */
   readonly rereadRecords?: number
   /**
    * How many requests may have only some of their results after a 5xx or no response, or any after a 4xx.
@@ -83,7 +90,9 @@ export interface DamageLimits {
    */
   readonly lastingRefusals?: number
   /**
-   * How many new records a group may fetch after the faults, in partitions where it no longer commits.
+   * How many new records a group may fetch after the faults, in partitions where it no longer commits. This is not
+   * checked for intermediate topics, on real brokers, if a broker stays down, or for a `command` that holds records
+   * back or commits less often than every 8 s. A `command` gets this finding at most once in a run.
    * @default 0
    */
   readonly uncommittedRecords?: number

@@ -13,10 +13,10 @@ export type {
   RedisDefinition,
   ServiceDefinition,
   ServiceOptions,
-  SinkDefinition,
   SqliteDefinition,
   StoreDefinition,
 } from './service/definition/definition.ts'
+export type { SinkDefinition } from './service/definition/sink-definition.ts'
 export type { ExpectedFailure } from './config/expected-failure.ts'
 export type { FailureResponse } from './base/failure-response.ts'
 export type {

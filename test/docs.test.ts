@@ -19,7 +19,16 @@ import { dirname, join, posix } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { publicExports } from '../scripts/docs/api-reference.ts'
 import { SCENES } from './real-kafka/index.ts'
-import { brokenLinks, codeBlocks, exists, linksOf, markdownFiles, readPage, ROOT } from '../scripts/docs/markdown.ts'
+import {
+  brokenLinks,
+  type CodeBlock,
+  codeBlocks,
+  exists,
+  linksOf,
+  markdownFiles,
+  readPage,
+  ROOT,
+} from '../scripts/docs/markdown.ts'
 import { stalePages } from '../scripts/docs/reference.ts'
 import { REPORTER_NAMES } from '../src/cli/reporters/index.ts'
 import { KNOWN_ISSUES } from '../src/catalogue/known-issues/known-issues.ts'
@@ -40,6 +49,12 @@ function sourcesIn(folder: string): string[] {
 /** Paths of the manual in any text, except within addresses on the web. */
 const pagesNamedIn = (text: string): string[] =>
   text.replace(/https?:\S+/g, '').match(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? []
+
+/** An example with `fields=TYPE` has only some fields of an object of that published type. */
+const asModule = ({ code, attributes: { fields } }: CodeBlock): string =>
+  fields === undefined
+    ? code
+    : `import type { ${fields} } from 'kafka-trial'\nexport const example: Partial<${fields}> = {\n${code}}\n`
 
 describe('Markdown files', () => {
   it('have only links that lead somewhere', () => {
@@ -144,6 +159,7 @@ describe('the README and the manual', () => {
     cpSync(join(ROOT, 'examples/wallet'), join(folder, 'docs-start-property-suite-md'), { recursive: true })
     const files = [...PAGES].flatMap(([path, page]) =>
       codeBlocks(page)
+        .map(block => ({ ...block, code: asModule(block) }))
         .filter(({ language, code }) => language === 'ts' && /^import .* from 'kafka-trial/m.test(code))
         .map(({ code, attributes }, index) => {
           const file = join(path.replace(/\W/g, '-'), `${index + 1}.mts`)

@@ -2,6 +2,9 @@
  * The tests by which a run shows that one occurrence of a mechanism did harm, and that a finding depends on that harm.
  * Each known issue names one for every anomaly that it can cause (consequences.ts). They are asked only about a
  * mechanism that has touched a subject of the finding before the anomaly was complete.
+ *
+ * A finding without an offset depends on every record of its partitions. After damage such as a coordinator's loss of
+ * state, any later matching finding counts.
  */
 import type { Finding } from '../contract.ts'
 import { evidenceOf } from '../evidence/evidence.ts'

@@ -1,6 +1,9 @@
 /**
  * `npm run test:e2e -- site`: builds the site into docs/site/dist, and checks its search, its sample reports and the
  * anchors of its links. The build itself fails for a link to a missing page.
+ *
+ * `npm run preview --prefix docs/site` serves the result. To publish it below a path, build it with
+ * `SITE_BASE=/kafka-trial/`.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

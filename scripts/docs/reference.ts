@@ -2,6 +2,7 @@
 import { apiReference } from './api-reference.ts'
 import { CATALOGUES } from './catalogue-reference.ts'
 import { cliReference } from './cli-reference.ts'
+import { clientBugsReference } from './client-bugs-reference.ts'
 import { clientReference } from './client-reference.ts'
 import { conditionsReference } from './conditions-reference.ts'
 import { SCENE_TEXTS_FILE, sceneTextsSource } from './known-issues-reference.ts'
@@ -13,6 +14,7 @@ const PARTS: Readonly<Record<string, () => string | Promise<string>>> = {
   ...CATALOGUES,
   api: apiReference,
   cli: cliReference,
+  'client-bugs': clientBugsReference,
   'client-settings': clientReference,
   conditions: conditionsReference,
   exceptions: exceptionsReference,

@@ -6,6 +6,7 @@
  *   ```diff file=PATH     an edit of this file
  *   ```java file=PATH     a new file, in any language and any folder
  *   ```ts shows=PATH      a file that a command has written, in any language
+ *   ```ts fields=TYPE     some fields of a published type, which test/docs.test.ts compiles
  *   ```yaml run=steps     a workflow of GitHub, whose steps with `run` are commands
  *   ```sh needs=java,mvn  programs beside Node that the page needs
  *   ```sh check=no        an illustration, which the reader does not run or save

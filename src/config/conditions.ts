@@ -10,7 +10,10 @@ type Duration = number | string
  * changes neither the verdict nor the exit code. `false` leaves a condition out of all trials.
  */
 export interface ConditionOptions {
-  /** The latency of calls and statements varies by a few milliseconds. Up to four inserts take a second to commit. */
+  /**
+   * The latency of calls and statements varies by a few milliseconds, except in Kafka and SQLite. Up to four inserts
+   * take a second to commit.
+   */
   readonly jitter?: boolean
   /** Several records arrive in several partitions at once, so that a fault hits a batch and instances race. */
   readonly fullBatches?: boolean
@@ -20,39 +23,67 @@ export interface ConditionOptions {
   readonly idlePartitions?: boolean
   /** The input is written in transactions, so the log has commit markers. */
   readonly transactionMarkers?: boolean
-  /** The offsets of the input have gaps, as after compaction. */
+  /** The offsets of the input have gaps, as after compaction. No whole batch is missing. */
   readonly offsetGaps?: boolean
   /** The log begins above offset 0. */
   readonly logStartOffset?: boolean
-  /** The service starts while all brokers are down for some seconds. */
+  /** The service starts while all brokers are down for some seconds. Not tried with `restart: 'never'`. */
   readonly startWithoutKafka?: boolean
-  /** The service starts while a database is down for some seconds. */
+  /** The service starts while a database is down for some seconds. Not tried with `restart: 'never'`. */
   readonly startWithoutDatabase?: boolean
-  /** The longest time that an HTTP host or a database server takes to respond. */
+  /**
+   * The longest time that an HTTP host or a database server takes to respond. Kafka and SQLite are not slowed. A probe
+   * stays below the service's own timeouts.
+   */
   readonly latency?: Duration | false
-  /** The largest number of records that wait when the service starts. */
+  /**
+   * The largest number of records that wait when the service starts. Most are in one partition, and a probe has at most
+   * 1,200.
+   */
   readonly backlog?: number | false
-  /** The size of the largest record: bytes, or a text such as `'100kB'`. */
+  /**
+   * The size of the largest record: bytes, or a text such as `'100kB'`. The trial lengthens a text of three or more
+   * words, or else adds a field `padding`.
+   */
   readonly recordSize?: number | string | false
   /** The longest time for which all brokers are down. */
   readonly kafkaOutage?: Duration | false
-  /** The longest time without input. A trial pauses for 11 minutes at most, or until a token has expired. */
+  /**
+   * The longest time without input. A trial pauses for 11 minutes at most, or until a token has expired; probes wait up
+   * to an hour for that. A token gets 401 after its `expires_in`, but only for calls with an id, or where it was
+   * accepted before.
+   */
   readonly idleTime?: Duration | false
-  /** The longest time for which the service is down after a crash, while records, offsets and keys expire. */
+  /**
+   * The longest time for which the service is down after a crash, while committed records, offsets and keys expire. Put
+   * a stored duration into `ignore`. Not tried with `restart: 'never'`.
+   */
   readonly downtime?: Duration | false
-  /** The age of the oldest event when it is sent, by its timestamp and by the times in its value. */
+  /**
+   * The age of the oldest event when it is sent, by its timestamp and by the times in its value. Set it to `false` if
+   * the service drops old events on purpose, or they count as lost.
+   */
   readonly recordAge?: Duration | false
-  /** The largest difference between the clocks of instances, producers and databases. */
+  /**
+   * The largest difference between the clocks of instances, producers and databases. Clocks are only ahead;
+   * `--faults clock` also sets them back. Put a stored duration into `ignore`.
+   */
   readonly clockSkew?: Duration | false
   /** The input has tombstones and broken values, which must not block other records. */
   readonly brokenRecords?: boolean
-  /** Free texts are empty, very long, or have characters that databases refuse. They must not block other records. */
+  /**
+   * Texts of several words are empty, very long, or have characters that databases refuse. Their records need no
+   * result, but must not block others.
+   */
   readonly awkwardTexts?: boolean
   /** The records of each key must take effect in the order of their partition. */
   readonly ordered?: boolean
   /** A step of an entity overtakes an earlier one in another partition. Missing a sink then fails, unless this is `false`. */
   readonly overtakingSteps?: boolean
-  /** Upstream sends some events twice, with the same key, value and headers. */
+  /**
+   * Upstream sends some events twice, with the same key, value and headers. A service that only writes topics forwards
+   * duplicates, so it gets this, `repeatedRequests` and `rewind` only if you state them.
+   */
   readonly repeatedEvents?: boolean
   /** Callers send some HTTP requests twice, at the same time or after the response. */
   readonly repeatedRequests?: boolean

@@ -5,7 +5,7 @@ import { entitiesOf } from './records/draft-entities.ts'
 import { offerComments } from './offers.ts'
 import { isBelow } from './project/project.ts'
 import { inputField, proposedText, withLinesAccepted } from './proposed-lines.ts'
-import type { SinkDefinition } from '../service/definition/definition.ts'
+import type { SinkDefinition } from '../service/definition/sink-definition.ts'
 
 const WIDTH = 120
 /** The indentation of the definition's fields in the config file. */

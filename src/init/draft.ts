@@ -3,7 +3,8 @@
  * short run of a draft without faults. Learners look at what a try has shown, and propose a better draft.
  */
 import type { SinkRole } from '../../checkers/sinks.ts'
-import type { MigrationCommand, PortProtocol, SinkDefinition } from '../service/definition/definition.ts'
+import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
+import type { SinkDefinition } from '../service/definition/sink-definition.ts'
 import type { CommandSurvey } from '../trial/process/survey-result.ts'
 import type { StoreName } from '../service/definition/stores.ts'
 import type { SideEffect } from '../service/side-effects.ts'

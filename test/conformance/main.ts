@@ -1,6 +1,17 @@
 /**
  * `npm run conform`: holds the same conversations with Apache Kafka and with the simulated cluster, and compares the
  * responses field by field. Exit code 1: they differ, and docs/internals/simulation.md gives no reason.
+ *
+ * The tests compare with recorded responses, which fit only the request generators that they were recorded with. After
+ * changing one, record them again:
+ *   npm run conform -- --conversations 720 \
+ *     --record test/conformance/recorded/kafka-4.3.1.json.gz
+ *   npm run conform -- --only $(cat test/conformance/recorded/once-different.txt) \
+ *     --record test/conformance/recorded/once-different.json.gz
+ *   npm run conform -- --metadata zookeeper --conversations 240 \
+ *     --record test/conformance/recorded/kafka-3.9.1.json.gz
+ *   npm run conform -- --only $(cat test/conformance/recorded/once-different-3.9.txt) \
+ *     --record test/conformance/recorded/once-different-3.9.json.gz
  */
 import { Command, Option } from 'commander'
 import { TrialError } from '../../src/base/trial-error.ts'

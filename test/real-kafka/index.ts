@@ -1,6 +1,12 @@
 /**
  * The scenes that have shown their issue on Kafka 4.3.1. The reference says so of each, so a scene is listed only once
  * it has passed. Importing this list starts nothing.
+ *
+ * - Wait for conditions, not for times. To show that a record never comes, read up to a later one.
+ * - Throw, with `must`, if a step before the observation goes wrong: a busy machine must give `unknown`, never `not
+ *   seen`.
+ * - To add a release of Kafka to the manual's tables, copy its definite results to
+ *   src/catalogue/known-issues/results-by-release.ts.
  */
 import { ABSENT_REPLICA_SCENES } from './issues/absent-replicas.ts'
 import { CONSUMER_GROUP_SCENES } from './issues/consumer-groups.ts'

@@ -1,4 +1,9 @@
-/** Begins a campaign with the failures of earlier campaigns, and stores its own failures for the next one. */
+/**
+ * Begins a campaign with the failures of earlier campaigns, and stores its own failures for the next one.
+ *
+ * One that recurs does not count towards `--seeds`. One whose fault had to be moved, or whose replay proves nothing,
+ * fails nothing, and is kept until a campaign passes. No replay starts after half of `--time`.
+ */
 import { unlessSymptom } from '../../../checkers/catalogue/mistakes.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { without } from '../../base/without.ts'

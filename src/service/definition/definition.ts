@@ -15,7 +15,7 @@ import type {
 import type { RequestDefinition } from '../hosting/requests/definition.ts'
 import type { FeedOptions } from './feeds/options.ts'
 import type { EntityDefinition } from './input/definition.ts'
-import type { SinkRole } from '../../../checkers/sinks.ts'
+import type { SinkDefinition } from './sink-definition.ts'
 import type { ApiDefinition } from '../hosting/api/definition.ts'
 import type { FailureResponse } from '../../base/failure-response.ts'
 import type { OperationOptions } from '../hosting/operations/definition.ts'
@@ -212,36 +212,6 @@ export interface IsolationDefinition {
   readonly passThrough?: readonly string[]
 }
 
-/** How the default check treats one sink. */
-export interface SinkDefinition {
-  /**
-   * A record in a `dead-letter` sink needs no result. A `bookkeeping` sink is not checked.
-   * @default 'result'
-   */
-  readonly role?: SinkRole
-  /**
-   * True: only some of the input reaches this sink, even without faults. Its final state is still compared.
-   * @default false
-   */
-  readonly optional?: boolean
-  /**
-   * Columns or fields that are not compared, such as a count of attempts. A name includes the fields below it.
-   * @default []
-   */
-  readonly ignore?: readonly string[]
-  /**
-   * Only for a topic. `at-least-once` accepts copies of a record. Their key, value and headers must be equal,
-   * apart from the fields in `ignore`.
-   * @default 'exactly-once'
-   */
-  readonly delivery?: 'exactly-once' | 'at-least-once'
-  /**
-   * Anomalies that are no failure in this sink.
-   * @default []
-   */
-  readonly allowed?: readonly ('handled-twice' | 'never-handled' | 'wrong-state')[]
-}
-
 /** The argument of `defineService`: a service that takes requests needs no feeds. */
 export type ServiceOptions = Omit<ServiceDefinition, 'feeds'> & Partial<Pick<ServiceDefinition, 'feeds'>>
 
@@ -278,7 +248,9 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   /**
    * How long the service may go on refusing requests or operations, or making dead letters, after a fault. With
    * `command`, this also limits any other stall, but the trial waits at least for the next offset commit that the
-   * baseline predicts.
+   * baseline predicts. Input with `checked: false` and the `api` of a `command` are not tested. On real brokers, or if
+   * a broker stays down, there is only a note. The trial is unknown if the new records get neither a result nor a dead
+   * letter. Your `check` sees them only if nothing else would be checked.
    * @default 300000 in virtual time; 63000 for a `command`, whose other stalls then fail only with evidence
    */
   readonly recoveryMs?: number
@@ -335,7 +307,9 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   /**
    * Switches input variants off: all of them, or some by their name or kind. `'updates:FIELD': true` states that
    * production sends several records that update the row which this field selects. `'collisions:FIELD': true` states that
-   * it sends the kinds of record for one such row in any order.
+   * it sends the kinds of record for one such row in any order. Its key may have several fields, as in
+   * `collisions:value.shop,value.sku`. A field gets no pairs without its `shared` or `updates`, and no inferred updates
+   * without `shared`. A hang in a variant that is mixed into an experiment is always unknown.
    * @example { 'shared:value.sku': false, 'large-amounts': false }
    */
   readonly variants?: boolean | Readonly<Record<string, boolean>>
@@ -353,7 +327,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   readonly responses?: Readonly<Record<string, ResponseDefinition>>
   /**
    * Further responses with which outside hosts can fail, by `host`, `host:port` or `*` for all. The sweep refuses each
-   * call to the host with each of them, as with 503 and 429. Such a call has no effect, whatever the status is.
+   * call to the host with each of them, as with 503 and 429. Such a call has no effect, whatever the status is. A
+   * `command` needs `*` for a host whose name is masked.
    * @default {}
    * @example { 'slack.com': [{ status: 401 }, { status: 200, body: { ok: false } }] }
    */
@@ -390,7 +365,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
    */
   readonly requires?: readonly GuaranteeId[]
   /**
-   * Anomalies that are no failure, such as `handled-twice`.
+   * Anomalies that are no failure, such as `handled-twice`. A changed value needs `allowed` in its sink.
+   * `never-handled` also accepts `skipped-by-new-group`.
    * @default []
    */
   readonly allowed?: readonly string[]

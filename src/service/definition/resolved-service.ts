@@ -4,7 +4,8 @@
  */
 import type { GuaranteeId } from '../../../checkers/guarantees.ts'
 import type { WrittenTopicDefinition } from './feeds/definition.ts'
-import type { ServiceDefinition, SinkDefinition } from './definition.ts'
+import type { ServiceDefinition } from './definition.ts'
+import type { SinkDefinition } from './sink-definition.ts'
 import type { ResolvedConditions } from '../../config/conditions.ts'
 
 export interface ResolvedService extends ServiceDefinition {

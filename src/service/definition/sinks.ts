@@ -5,7 +5,7 @@
 import { isRandom } from '../../base/secrets/secret-forms.ts'
 import { hostOf, parseSink, type SinkName, sinkName } from '../../base/names/sink-name.ts'
 import { isStreamsTopic } from '../../base/names/streams-topics.ts'
-import type { SinkDefinition } from './definition.ts'
+import type { SinkDefinition } from './sink-definition.ts'
 import type { ResolvedService } from './resolved-service.ts'
 import { expectsFailures } from '../../config/expected-failure.ts'
 

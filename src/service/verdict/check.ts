@@ -1,4 +1,16 @@
-/** Declares a check of a service's trial, and combines the outcomes of several, as Jepsen's `compose` does. */
+/**
+ * Declares a check of a service's trial, and combines the outcomes of several, as Jepsen's `compose` does.
+ *
+ * To add a check:
+ * 1. Write a `Check` that reads `run` and reports a `ServiceFinding` (service-finding.ts), like
+ *    progress/no-progress.ts. Append it to `CHECKS` in service-verdict.ts.
+ * 2. Declare its anomaly in checkers/catalogue/pipelines-and-groups.ts and its evidence in
+ *    checkers/evidence/of-services.ts. Run `npm run docs`, and give its rule an example in docs/reference/passing.md.
+ * 3. Collect new data in ../hosting/service-state.ts, and add it to the record. For another run, extend
+ *    ../references/compare-service.ts.
+ * 4. Test it in test/service/verdict with `wholeVerdict({ model: { handle }, deliveries })`. There model-service.ts
+ *    makes `run`; the record starts empty.
+ */
 import type { CheckContext, Note, SinkCounts } from '../../../checkers/contract.ts'
 import type { AllowedDamage } from '../../../checkers/exemptions.ts'
 import type { UnknownVerdict } from '../../../checkers/verdict.ts'

@@ -28,7 +28,7 @@ const OF_LIBRDKAFKA: readonly KnownFault[] = [
   },
 ]
 
-const KNOWN_FAULTS: Readonly<Record<InstalledClient['name'], readonly KnownFault[]>> = {
+export const KNOWN_FAULTS: Readonly<Record<InstalledClient['name'], readonly KnownFault[]>> = {
   kafkajs: [
     {
       sight: 'silent connection',

@@ -4,6 +4,10 @@
  * its mechanism began, equals the original until then, is drained and decided, and no longer has the anomaly. What is
  * left of the anomaly may be attributed to a second issue by the same rule. Any other violation in the run with the fix
  * is reported too, because the known issue may have hidden it.
+ *
+ * A recording is exempt from that report, because its clients cannot react to the fixed cluster. An issue explains a
+ * monitor's rule only if it declares that rule. It explains a user's finding only if Kafka's checkers have a `known`
+ * finding on the same `records`, and the fix removes both.
  */
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import {

@@ -1,7 +1,7 @@
 /** Tests what `delivery: 'at-least-once'` accepts, what it still reports, and when a finding suggests it. */
 // @module-tag long
 import { expect, it } from 'vitest'
-import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
+import type { SinkDefinition } from '../../../src/service/definition/sink-definition.ts'
 import { LONG } from '../../long.ts'
 import { keyValue, REGISTER } from '../hosting/api/services.ts'
 import { type Handler, outcomeOf, upTo, verdictOf } from './model-service.ts'

@@ -1,6 +1,8 @@
 /**
  * Defines the traits and mistakes of a generated service, which keeps the subscription plans of customers. Both the
  * model of that service and its real program (test/e2e/combinations) are built from them.
+ *
+ * A new trait needs its code in test/e2e/combinations/program.ts, and in subscription-service.ts beside this file.
  */
 import fc from 'fast-check'
 

@@ -72,7 +72,8 @@ export interface SamplesDefinition {
    */
   readonly amounts?: readonly string[]
   /**
-   * Fields that take three values, so that records share an entity such as an account.
+   * Fields that take the values 9000000, 9000001 and 9000002 in turn, so that records share an entity such as an
+   * account. Put these rows into the `seed` of the service, with a balance or stock that lasts for all records.
    * @default []
    */
   readonly shared?: readonly string[]
@@ -123,19 +124,22 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    */
   readonly vary?: boolean
   /**
-   * False: the records are sent, but the default check expects no side effect of them.
+   * False: the records are sent, but the default check expects no side effect of them. They still count for duplicates
+   * and the final state.
    * @default true
    */
   readonly checked?: boolean
   /**
    * The records that the service ignores on purpose: the positions of their samples, from 1, or a
-   * function that selects them. Such a record needs no side effect, unless it has one without faults.
+   * function that selects them. Such a record needs no side effect, and may become a dead letter. If it has a side
+   * effect without faults, equal records need one too, so make the sinks `optional` for a service that decides by its
+   * state. Some record of each feed must get its results.
    * @default []
    * @example ({ value }) => value.type === 'ping'
    */
   readonly filtered?: readonly number[] | ((record: FedRecord) => boolean)
   /**
-   * The records that must reach a dead-letter sink, selected as in `filtered`.
+   * The records that must reach a dead-letter sink, also under faults, selected as in `filtered`.
    * @default []
    */
   readonly deadLettered?: readonly number[] | ((record: FedRecord) => boolean)

@@ -19,7 +19,11 @@ export interface LateTopic {
   readonly like: string
 }
 
-/** `waitMs` and `crashes` hold while no fault has been injected. Without them, the same is only a note. */
+/**
+ * `waitMs` and `crashes` hold while no fault has been injected. Without them, the same is only a note. Other damage
+ * without a default limit is a risk, but `copies` only above ten. With `defaultCheck: false`, only `lastingRefusals`
+ * and the limits on positions and commits are accepted.
+ */
 export interface ServiceLimits extends DamageLimits {
   /** How long a record that is the next in its partition may wait for its side effects. */
   readonly waitMs?: number
@@ -37,23 +41,27 @@ export interface FeedOptions {
   /**
    * The records of each key must take effect in the order of their partition: in all feeds, or in the named ones.
    * The list may also name routes, whose requests for one entity must take effect in the order in which they succeeded.
+   * `true` covers no routes. Without known entities, requests are compared by the key of their records.
    * @example ['orders', 'POST /changes']
    * @default false
    */
   readonly ordered?: boolean | readonly string[]
   /**
-   * Each trial also sends tombstones and broken values, of all kinds or of the named ones. They need no side effect.
+   * Each trial also sends tombstones and broken values, of all kinds or of the named ones. They may have any side
+   * effect or none, but the other records must be handled. The kinds are `not-json`, `truncated`, `empty`,
+   * `other-shape`, `wrong-type`, `magic-byte` and `tombstone`. A tombstone has a key that no other record has.
    * @default false
    */
   readonly brokenRecords?: boolean | readonly BrokenKind[]
   /**
-   * Topics that are created while the service runs: names of feeds, or further topics.
+   * Topics that are created while the service runs: names of feeds, or further topics. Each has one partition, and the
+   * service gets five more minutes to find it.
    * @default []
    * @example [{ name: 'tenant.late.changes', like: 'tenant.first.changes' }]
    */
   readonly lateTopics?: readonly (string | LateTopic)[]
   /**
-   * How many further records wait in each trial when the service starts.
+   * How many further records wait in each trial when the service starts, at most 10,000.
    * @default in every fifth trial, three quarters of the largest number of `records`
    */
   readonly backlog?: number

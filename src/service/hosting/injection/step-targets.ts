@@ -1,6 +1,10 @@
 /**
  * Chooses the input record or request (the step) that an experiment hits, so that the loss of its write would show. The
  * baseline tells which kinds of step reach an injection point, and whether they change something there.
+ *
+ * A `pause`, random faults, and a scenario with `nth` or several steps hit any record instead. Every write to SQLite, a
+ * topic or a host counts as a change, and overwritten steps are not recognized in handwritten `entities`. For a
+ * `command`, records are chosen only in `filtered` feeds and entities of samples.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import {

@@ -1,6 +1,8 @@
 /**
  * Finds the topics that only get records after a fault, and whose role decides the verdict. A record in a dead-letter
  * topic is safe, and a record in a topic of alerts is lost. Only the definition can tell the two apart.
+ *
+ * Such a topic makes a required run unknown. Any other run gives a risk instead, or a gap for a `command`.
  */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'

@@ -31,7 +31,7 @@ import {
   type RepeatedRecords,
 } from '../acceptance/record-copies.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import type { SinkDefinition } from '../../definition/definition.ts'
+import type { SinkDefinition } from '../../definition/sink-definition.ts'
 import { shortList } from '../../../base/text/short-list.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 

@@ -5,7 +5,7 @@
 import type { ServiceFinding } from '../../service-finding.ts'
 import { type StateEvidence, WRONG_STATE } from '../../../../checkers/sinks.ts'
 import { parseSink } from '../../../base/names/sink-name.ts'
-import type { SinkDefinition } from '../../definition/definition.ts'
+import type { SinkDefinition } from '../../definition/sink-definition.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { ANOMALY_OF } from '../acceptance/allowed-differences.ts'
 import type { StateResult } from '../comparison.ts'

@@ -3,7 +3,7 @@
  */
 // @module-tag long
 import { expect, it } from 'vitest'
-import type { SinkDefinition } from '../../../../src/service/definition/definition.ts'
+import type { SinkDefinition } from '../../../../src/service/definition/sink-definition.ts'
 import { checkedParts } from '../../../../src/trial/users/sink-counts.ts'
 import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'
 import type { World } from '../model-world.ts'

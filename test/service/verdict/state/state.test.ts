@@ -1,7 +1,7 @@
 /** Tests the state comparison: what it reports, what it accepts, and when it cannot tell. */
 // @module-tag long
 import { describe, expect, it } from 'vitest'
-import type { SinkDefinition } from '../../../../src/service/definition/definition.ts'
+import type { SinkDefinition } from '../../../../src/service/definition/sink-definition.ts'
 import {
   type Delivery,
   type Handler,
