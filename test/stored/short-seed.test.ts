@@ -5,14 +5,15 @@ import { baseSeedOf } from '../../src/campaign/request/campaign-settings.ts'
 import { generateOptionsOf } from '../../src/replay/generate-settings.ts'
 import { createTrialRunner } from '../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { originOfRun } from '../../src/campaign/subjects/simulation/run-origin.ts'
-import { defineService } from '../../src/index.ts'
+import { defineService, defineWorkload } from '../../src/index.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { intactWords } from '../../src/replay/intact-words.ts'
+import { optionsOfFlags } from '../../src/replay/seed-settings.ts'
 import { seedWithOptions } from '../../src/replay/reproduce-lines.ts'
 import { OtherOptions, UnknownWorkload } from '../../src/replay/reproduction.ts'
 import { originIn, portableSeedOf } from '../../src/stored/seeds/portable-seed.ts'
 import type { SeedOrigin } from '../../src/stored/seeds/seed-origin.ts'
-import { shortSeedIn } from '../../src/stored/seeds/short-seed.ts'
+import { shortSeedIn, workloadBitsOf } from '../../src/stored/seeds/short-seed.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { LONG } from '../long.ts'
 import { originOfSeed } from './origin-of-seed.ts'
@@ -56,6 +57,28 @@ it('has its options beside it, and is refused without them or with others', asyn
   )
   for (const flags of [{}, { brokers: '1' }])
     await expect(originOfSeed(seed, BUILT_IN_WORKLOADS, flags)).rejects.toThrow(OtherOptions)
+})
+
+it("finds a user's workload whose name has the hash of a built-in one, which refuses a scenario", LONG, async () => {
+  const workload = defineWorkload({
+    name: 'lag-pause',
+    writes: [{ name: 'words', partitions: 1 }],
+    topics: [],
+    clients: { writer: async context => void (await context.producer().send({ topic: 'words', value: 'a' })) },
+  })
+  expect(workloadBitsOf(workload.name)).toBe(workloadBitsOf('outbox'))
+  const flags = { scenario: 'kill after Produce words', brokers: '1' }
+  const { generate } = optionsOfFlags(flags, workload)
+  const options = { generate, baseSeed: 'a', sweepsEvery: 1, shrinkBudget: 0, verifyEvery: 0 }
+  const origins: SeedOrigin[] = []
+  const runTrial = await createTrialRunner(options, [workload], {
+    onRun: origin => void origins.push(origin),
+    onFailure: async () => false,
+    onExecution() {},
+  })
+  await runTrial({ index: 0, seed: trialSeed('a', 0), workload: workload.name })
+  const found = await originOfSeed(portableSeedOf(origins[0]!), [...BUILT_IN_WORKLOADS, workload], flags)
+  expect(found).toEqual({ ...origins[0], planBits: 0 })
 })
 
 it('keeps its meaning', () => {

@@ -25,23 +25,29 @@ export async function originOfShortSeed(
   given?: GivenOptions,
 ): Promise<SeedOrigin> {
   const named = workloads.filter(one => workloadBitsOf(one.name) === workloadBits && supports(one, 'deterministic'))
+  // A built-in workload may have the hash of another one's name by chance, and may refuse that one's options.
+  const owned = named.filter(one => one !== findWorkload(one.name))
   let hasOptions = false
-  for (const workload of named) {
+  let refusal: unknown
+  for (const workload of new Set([...owned, ...named])) {
     const all = settingsBits === 0 ? [optionsOfFlags({}, workload)] : ((await given?.(workload)) ?? [])
     for (const options of all.filter(one => settingsBitsOf(settingsOfOptions(one, workload)) === settingsBits)) {
       hasOptions = true
-      const origin = await originAt(isSeededByName ? { ...place, baseSeed: workload.name } : place, workload, options)
+      const at = isSeededByName ? { ...place, baseSeed: workload.name } : place
+      const origin = await originAt(at, workload, options).catch((error: unknown) => {
+        if (owned.length === 0 || owned.includes(workload)) refusal ??= error
+      })
       if (origin !== undefined) return { ...origin, ...recorded }
     }
   }
+  if (refusal !== undefined) throw refusal
   if (named.length > 0 && !hasOptions)
     throw new OtherOptions(
       'usage',
       `seed ${word} needs the options that its campaign had`,
       'give them as they are printed beside the seed, to `trial replay` or to runTrials; a token needs none',
     )
-  // A built-in workload may have the hash of another one's name by chance.
-  const own = named.find(one => one !== findWorkload(one.name))
+  const [own] = owned
   if (own !== undefined)
     throw new TrialError(
       'token',
