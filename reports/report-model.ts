@@ -64,7 +64,7 @@ interface SettingsSection {
 
 /** Marks a finding that fails no campaign, because the definition does not state what it needs. */
 interface RiskSection {
-  /** A sentence that says what would have to happen in production. */
+  /** Says how it can happen in production. */
   readonly text: string
   /** The line of the definition that makes it a failure. */
   readonly require: string
@@ -76,7 +76,7 @@ export interface RiskReport {
   readonly report: string | null
   readonly story?: readonly string[]
   readonly causes?: readonly Cause[]
-  /** A sentence that says what would have to happen in production. */
+  /** Says how it can happen in production. */
   readonly inProduction?: string
 }
 

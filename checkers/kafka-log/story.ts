@@ -47,6 +47,10 @@ export class Story {
           code: 'acknowledged',
         }),
       )
+    else if (send.outcome === 'fail' && send.isInTransaction && this.error(send.completed) === 'aborted')
+      steps.push(
+        this.step(send.completed, `${this.who(send.completed)} chooses to abort the transaction of record ${record}.`),
+      )
     else if (send.outcome === 'fail')
       steps.push(
         this.step(

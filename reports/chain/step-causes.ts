@@ -2,13 +2,17 @@
  * Finds, for each step of a story, the steps that it follows from. Such a step has happened before it in the trace
  * (`happened-before.ts`), and has changed something that it uses (`step-footprints.ts`).
  */
+import { FAULT_FAMILIES } from '../../src/nemesis/fault.ts'
+import { stepExchange } from '../page/step-exchange.ts'
 import { heldRequestOf } from '../story/held-request.ts'
 import { isHarness } from '../story/host-names.ts'
 import type { StoryStep } from '../story/story.ts'
 import { happenedBefore } from '../trace/happened-before.ts'
-import { type Footprint, footprintsOf, type FootprintRun } from './step-footprints.ts'
-import { placeOfStep } from './step-places.ts'
+import { DATABASE, type Footprint, footprintsOf, type FootprintRun } from './step-footprints.ts'
+import { lacksResponse, placeOfStep } from './step-places.ts'
 import type { StepCauses } from './why-chain.ts'
+
+const CUTS: ReadonlySet<string> = new Set(FAULT_FAMILIES.partition)
 
 export function stepCauses(story: readonly StoryStep[], run: FootprintRun): StepCauses[] {
   const { timeline, trace, history } = run
@@ -25,9 +29,19 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
   const hasMarks = story.some(({ isOnChain }) => isOnChain)
   const firstFault = timeline.events.find(({ kind, code }) => kind === 'fault' || code === 'fault')
   const firstFaultStep = footprints.findIndex(({ origin }) => origin === 'fault')
+  const exchanges = story.map(step => stepExchange(step, run))
+  const cutsLinks = (position: number): boolean =>
+    timeline.faults.some(({ id, kind }) => id === places[position]!.fault && CUTS.has(kind))
+  // The first request of an input has reached the leader as it would without any network partition.
+  const isPlainAppend = (index: number): boolean => {
+    const [request = -1] = exchanges[index]!.messages
+    const isFirst = footprints.some(({ origin }, at) => origin === 'input' && exchanges[at]!.messages[0] === request)
+    return story[index]!.code === 'appended' && isFirst && timeline.messages.fate[request] === 0
+  }
   const ancestors: ReadonlySet<number>[] = []
   return story.map((step, index): StepCauses => {
     const { origin, uses } = footprints[index]!
+    const isUnanswered = lacksResponse(step, timeline.events)
     const time = Math.max(step.time ?? timeline.end, ...places[index]!.to.map(({ row }) => trace.at(row).time))
     const invokedAt = history[step.operation ?? -1]?.time ?? time
     // An input follows from nothing, but its step may also tell a result on which a fault has had an effect.
@@ -37,9 +51,11 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
     const isOfAll = isConclusion(story, index, footprints[index]!, run)
     const isLinked = (other: Footprint, position: number): boolean => {
       const isFault = other.origin === 'fault'
-      // A fault that begins after a request may still decide its response.
-      if (!isBefore(position, index) || (position > index && !(isFault && time > step.time!))) return false
+      // A fault that begins after a request may still decide its response. Only one on the database withholds it.
+      const mayDecide = isFault && time > step.time! && (!isUnanswered || other.changes.includes(DATABASE))
+      if (step.code === 'left-out' || !isBefore(position, index) || (position > index && !mayDecide)) return false
       if (isOfAll && (!hasMarks || story[position]!.isOnChain || isFault)) return true
+      if (isFault && cutsLinks(position) && isPlainAppend(index)) return false
       return (origin !== 'input' || isDuring(position)) && other.changes.some(name => uses.includes(name))
     }
     const linked = footprints.flatMap((other, position) => (isLinked(other, position) ? position : []))
@@ -50,18 +66,24 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
     const isReadOfInput = linked.length === 0 && readsInput(step, run)
     const shownOrigin = isReadOfInput ? 'input' : origin
     const isBeforeFaults =
-      time < (firstFault?.time ?? Infinity) ||
+      (isUnanswered ? firstFault === undefined : time < (firstFault?.time ?? Infinity)) ||
       (time === firstFault?.time && time === step.time && index < firstFaultStep)
     const event = timeline.events[step.event ?? -1]
     const held = event && heldRequestOf(event, run)
+    const { heldResponse } = exchanges[index]!
+    const isResponseHeld = heldResponse?.until === null
+    const hold = held?.lostAt !== undefined ? held.hold : isResponseHeld ? heldResponse.hold : undefined
     // A hold comes just before the fault that it aims, so its id is one lower.
-    const aimed = held?.lostAt === undefined ? -1 : places.findIndex(({ fault }) => fault === held.hold + 1)
+    const aimed = hold === undefined ? -1 : places.findIndex(({ fault }) => fault === hold + 1)
     return {
       follows: numbersOf(linked.filter(earlier => !indirect.has(earlier))),
       ...(unreached.length > 0 && { except: numbersOf(unreached) }),
       ...(shownOrigin && { origin: shownOrigin }),
       ...(isReadOfInput && { isReadOfInput }),
-      ...(aimed >= 0 ? { heldFor: aimed + 1 } : isBeforeFaults && { isBeforeFaults }),
+      ...(step.code === 'left-out' && { isOmission: true }),
+      ...(aimed >= 0
+        ? { heldFor: aimed + 1, ...(isResponseHeld && { isResponseHeld }) }
+        : isBeforeFaults && { isBeforeFaults }),
     }
   })
 }

@@ -31,12 +31,14 @@ export interface Footprint extends Names {
 }
 
 /** Stands for all data of a database, for a fault on its host and for commands that name no table. */
-const DATABASE = 'the database'
+export const DATABASE = 'the database'
 
 /** A partition has three parts, which change independently: what is sent to it, its records, and its leader and ISR. */
 const sentTo = (partition: string): string => `sent to ${partition}`
 const logOf = (partition: string): string => `log of ${partition}`
 const leaderOf = (partition: string): string => `leader of ${partition}`
+/** An append depends on what was written to the log, but not on what other replicas have lost. */
+const writtenTo = (partition: string): string => `written to ${partition}`
 /** What a broker's own log and session decide, such as whether it is elected without a record. */
 const replicaOn = (host: string): string => `replica on ${host}`
 /** What the code of a process remembers. */
@@ -139,11 +141,17 @@ function kafkaFootprint(
   const partitions = named.length > 0 ? named : implied
   const sent = partitions.map(sentTo)
   const logs = partitions.map(logOf)
+  const written = partitions.map(writtenTo)
   const leaders = partitions.map(leaderOf)
   const { code } = step
   if (code === 'elected' || OF_LEADERS.has(event?.kind ?? '')) {
     const replicas = [...hosts, ...(event?.involved ?? [])].map(replicaOn)
-    return { uses: [...leaders, ...replicas, ...others], changes: [...leaders, ...(named.length > 0 ? [] : replicas)] }
+    // Each broker's session expires by itself.
+    const uses =
+      event?.code === 'broker-fenced'
+        ? replicas.filter(name => name !== replicaOn(actor))
+        : [...leaders, ...replicas, ...others]
+    return { uses, changes: [...leaders, ...(named.length > 0 ? [] : replicas)] }
   }
   if (code === 'acknowledged' || code === 'output-written') return { uses: leaders, changes: [] }
   if (isRead(step, event))
@@ -160,8 +168,8 @@ function kafkaFootprint(
     const isLoss = code === 'record-lost' || event?.kind === 'truncated'
     const removed = code === 'record-removed' ? sent : []
     return {
-      uses: [...logs, ...leaders, ...others, ...removed],
-      changes: [...logs, ...others, ...(isLoss ? [replicaOn(actor)] : [])],
+      uses: [...(code === 'appended' ? [...written, replicaOn(actor)] : logs), ...leaders, ...others, ...removed],
+      changes: [...logs, ...others, ...(isLoss ? [replicaOn(actor)] : written)],
     }
   }
   const isAppended = step.told?.some(index => timeline.events[index]?.kind === 'appended') === true
@@ -175,7 +183,7 @@ function kafkaFootprint(
       ...(isRetry ? attempts : step.isAdded ? [] : [...logs, ...groupsOf(actor, timeline)]),
       ...(isAppended ? logs : []),
     ],
-    changes: [...sent, ...attempts, ...others, ...(isAppended ? logs : [])],
+    changes: [...sent, ...attempts, ...others, ...(isAppended ? [...logs, ...written] : [])],
   }
 }
 
@@ -188,9 +196,11 @@ function requestFootprint({ code, fields, kind }: TimelineEvent): Names | undefi
   if (code !== 'service-queried')
     return kind === 'database' ? { uses: [DATABASE], changes: code === 'database-read' ? [] : [DATABASE] } : undefined
   if (fields.place !== undefined) return { uses: [DATABASE], changes: fields.place === null ? [] : [DATABASE] }
-  const { reads, writes } = fields.access ?? accessOf(fields.sql)
+  const { reads, writes, locks } = fields.access ?? accessOf(fields.sql)
   const tables = (names: readonly string[]): string[] => names.map(name => `table ${name}`)
-  return { uses: [DATABASE, ...tables([...reads, ...writes])], changes: tables(writes) }
+  // A read that locks rows makes others wait for them, or pass them.
+  const locked = (locks ? [...reads, ...writes] : writes).map(name => `locks on ${name}`)
+  return { uses: [DATABASE, ...tables([...reads, ...writes]), ...locked], changes: [...tables(writes), ...locked] }
 }
 
 /** A pipeline begins an output when it has read the input. */

@@ -54,14 +54,17 @@ export function placeOfStep(step: StoryStep, story: readonly StoryStep[], run: F
 const pointOf = ({ host, row }: TimelineEvent): TracePoint => ({ host, row })
 
 /** A request is over with its response. A statement without one waits as long as its process runs. */
-function outcomeOf({ end }: StoryStep, event: TimelineEvent, run: FindingRun): TracePoint[] {
+function outcomeOf(step: StoryStep, event: TimelineEvent, run: FindingRun): TracePoint[] {
   const { events } = run.timeline
-  const { host, code } = event
-  if (end !== undefined) return [pointOf(events[end]!)]
-  if (code !== 'service-queried' || heldRequestOf(event, run)?.lostAt !== undefined) return []
-  const stop = stopAfter(event, events)
-  return [{ host, row: stop?.row ?? run.trace.length - 1 }]
+  if (step.end !== undefined) return [pointOf(events[step.end]!)]
+  if (!lacksResponse(step, events) || heldRequestOf(event, run)?.lostAt !== undefined) return []
+  // What ends the process only ends the wait.
+  const last = lastRowAt((stopAfter(event, events)?.time ?? Infinity) - 1, run)
+  return [{ host: event.host, row: Math.max(event.row, last) }]
 }
+
+export const lacksResponse = ({ event, end }: StoryStep, events: Timeline['events']): boolean =>
+  end === undefined && events[event ?? -1]?.code === 'service-queried'
 
 function lastRowAt(time: number, { trace }: FindingRun): number {
   let low = 0

@@ -11,6 +11,10 @@ export interface StepCauses {
   readonly isReadOfInput?: true
   /** The number of the fault for which the trial has held the step's request. */
   readonly heldFor?: number
+  /** The trial has held the response, and not the request. */
+  readonly isResponseHeld?: true
+  /** It only says that steps are left out. */
+  readonly isOmission?: true
   /** No fault of the run had begun yet. */
   readonly isBeforeFaults?: true
 }
@@ -25,9 +29,18 @@ export interface WhyChain {
 export function whyChain(causes: readonly StepCauses[], number: number): WhyChain {
   const reached = new Set([number])
   for (const later of reached) for (const earlier of causes[later - 1]!.follows) reached.add(earlier)
-  const { origin, isReadOfInput, isBeforeFaults, heldFor, except = [] } = causes[number - 1]!
+  const {
+    origin,
+    isReadOfInput,
+    isBeforeFaults,
+    heldFor,
+    isResponseHeld,
+    isOmission,
+    except = [],
+  } = causes[number - 1]!
   const others = [...reached].slice(1).filter(one => !except.includes(one))
   const numbers = [number, ...others.sort((a, b) => b - a)]
+  if (isOmission) return { numbers, ending: 'This is no step of the run.' }
   if (origin === 'fault') return { numbers, ending: 'This step is a fault that the trial injected.' }
   if (isReadOfInput) return { numbers, ending: 'This step reads an input.' }
   if (origin === 'input' && numbers.length === 1) return { numbers, ending: 'This step is an input.' }
@@ -39,7 +52,8 @@ export function whyChain(causes: readonly StepCauses[], number: number): WhyChai
   const faults = phraseFor('fault')
   const origins = [...faults, ...phraseFor('input')]
   const sentences = origins.length === 0 ? [] : [`It goes back to ${origins.join(', and to ')}.`]
-  if (heldFor !== undefined) sentences.push(`The trial has held its request for the fault in step ${heldFor}.`)
+  const held = isResponseHeld ? 'response' : 'request'
+  if (heldFor !== undefined) sentences.push(`The trial has held its ${held} for the fault in step ${heldFor}.`)
   else if (faults.length === 0)
     sentences.push(isBeforeFaults ? 'This step needed no fault.' : 'No fault is known to have affected this step.')
   return { numbers, ending: sentences.join(' ') }

@@ -9,6 +9,7 @@ import { escapeHtml } from './escape.ts'
 const CLASSES: Partial<Record<SweepCell['outcome'], string>> = {
   passed: 'pill ok',
   risk: 'pill warn',
+  'possible risk': 'pill warn',
   failed: 'pill bad',
 }
 
@@ -19,7 +20,7 @@ export function sweepHtml({ title, faults, rows, notes }: SweepTable, linkTo: (r
   const cellHtml = (cell: SweepCell | undefined): string => {
     if (cell === undefined) return '<td></td>'
     const { outcome, anomaly = outcome, report, isSimilar } = cell
-    const words = outcome === 'risk' ? `risk: ${anomaly}` : anomaly
+    const words = outcome === 'risk' || outcome === 'possible risk' ? `${outcome}: ${anomaly}` : anomaly
     const text = `<span class="${CLASSES[outcome] ?? 'dim'}">${escapeHtml(words)}</span>`
     if (report === undefined) return `<td>${text}</td>`
     const href = escapeHtml(linkTo(report))

@@ -1,6 +1,7 @@
 /**
  * Draws a request that a fault has held in its process from the time at which the code made it. The trace has its
- * message only when it leaves the process, and none if the process ends before that.
+ * message only when it leaves the process, and none if the process ends before that. A held response is
+ * drawn until the code gets it.
  */
 import { HELD, LOST, type Messages, type Timeline } from '../trace/timeline/timeline.ts'
 import type { StepDetails } from './page-data.ts'
@@ -10,13 +11,17 @@ const COLUMNS = ['from', 'to', 'sentAt', 'arrivedAt', 'api', 'fate', 'partition'
 type Columns = Record<(typeof COLUMNS)[number], number[]>
 
 export function withHeldRequests(timeline: Timeline, details: readonly StepDetails[]) {
-  if (details.every(({ held }) => held === undefined)) return { timeline, details }
+  if (details.every(({ held, heldResponse }) => !held && !heldResponse)) return { timeline, details }
   const columns = Object.fromEntries(COLUMNS.map(name => [name, Array.from(timeline.messages[name])])) as Columns
   const apis = [...timeline.messages.apis]
   const hostOf = (host: string): number => timeline.hosts.findIndex(({ name }) => name === host)
-  const completed = details.map(({ held, ...step }): StepDetails => {
+  const completed = details.map(({ held, heldResponse, ...step }): StepDetails => {
+    const [request, response] = step.messages
+    if (heldResponse !== undefined) {
+      columns.arrivedAt[response!] = heldResponse.until ?? -1
+      columns.fate[response!]! |= heldResponse.until === null ? HELD | LOST : HELD
+    }
     if (held === undefined || hostOf(held.to) < 0) return step
-    const [request] = step.messages
     if (request !== undefined) {
       columns.sentAt[request] = held.time
       columns.fate[request]! |= HELD

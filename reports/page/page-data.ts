@@ -3,6 +3,7 @@
  * is static HTML, and needs no script.
  */
 import type { Timeline } from '../trace/timeline/timeline.ts'
+import type { HeldResponse } from '../story/held-request.ts'
 import type { StepCauses } from '../chain/why-chain.ts'
 import type { Latencies } from '../history/latencies.ts'
 import type { StoryStep } from '../story/story.ts'
@@ -43,6 +44,8 @@ export interface StepExchange {
     readonly time: number
     readonly row: number
   }
+  /** The hold of its response, which the trace shows as delivered before it. */
+  readonly heldResponse?: HeldResponse
   /** The text of a statement, command, call or operation. `response` is null if none came. */
   readonly contents?: { readonly request: string; readonly response: string | null }
 }

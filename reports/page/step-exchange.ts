@@ -4,7 +4,7 @@ import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { requestEventOf } from '../chain/step-places.ts'
 import { eventAt, stopAfter } from '../story/events-at.ts'
-import { heldRequestOf } from '../story/held-request.ts'
+import { heldRequestOf, heldResponseOf } from '../story/held-request.ts'
 import { leaderAppends } from '../story/cluster/leader-appends.ts'
 import type { StoryStep } from '../story/story.ts'
 import { hasName } from '../trace/timeline/causes.ts'
@@ -59,9 +59,12 @@ export function stepExchange(step: StoryStep, run: Run): StepExchange {
         : eventRequests(step, event, end, run)
   const contents = event && textsOf(event, end, run.history)
   const held = event && heldMessageOf(event, requests[0], run)
+  const [response] = requests.slice(0, 1).flatMap(request => responseTo(request, timeline))
+  const heldResponse = response === undefined ? undefined : heldResponseOf(response, run)
   return {
     messages: requests.flatMap(request => [request, ...responseTo(request, timeline)]),
     ...(held && { held }),
+    ...(heldResponse && { heldResponse }),
     ...(contents && { contents }),
   }
 }
@@ -89,10 +92,17 @@ function eventRequests(step: StoryStep, event: TimelineEvent, end: TimelineEvent
   const { timeline, trace } = run
   const { messages, hosts, events } = timeline
   const { code, fields, host, time, row, message, kind } = event
-  const isOfStep = (request: number): boolean =>
-    code === 'service-queried'
-      ? databaseOn(hosts[messages.to[request]!]?.name ?? '') !== undefined
-      : isOf(request, APIS.get(code === 'call-begun' ? fields.call : code), timeline)
+  const held = heldRequestOf(event, run)
+  if (held?.lostAt !== undefined) return []
+  // While a request waits, its process may use other connections.
+  const isOfStep = (request: number): boolean => {
+    const peer = hosts[messages.to[request]!]?.name ?? ''
+    if (peer !== (held?.peer ?? peer)) return false
+    if (code !== 'service-queried') return isOf(request, APIS.get(code === 'call-begun' ? fields.call : code), timeline)
+    const sent = trace.at(messages.row[request]!)
+    const isOfLink = fields.link === undefined || (sent.type === 'frame' && sent.connection === fields.link)
+    return databaseOn(peer) !== undefined && isOfLink
+  }
   if (code === 'service-queried' || code === 'call-begun' || APIS.has(code)) {
     // A fault may hold a request in its process, until the process ends or the call gives up.
     const stop = stopAfter(event, events)

@@ -1,6 +1,6 @@
 /**
- * Finds the hold by which a fault is aimed at a request of the user's code. The request then waits in its process, so
- * the trace has its message only later, or never.
+ * Finds the hold by which a fault is aimed at a request of the user's code, or at its response. Either then waits in the
+ * process, so the trace has the request only later or never, and the response before the code gets it.
  */
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
@@ -35,6 +35,36 @@ export function heldRequestOf(
     const until = faults.findLast(({ id, from }) => id === hold.fields.id && from === time)?.to ?? Infinity
     const stop = stopAfter(request, events)
     return { hold: hold.fields.id, peer: point.event.peer, lostAt: stop && stop.time <= until ? stop.time : undefined }
+  }
+  return undefined
+}
+
+export interface HeldResponse {
+  /** The id of the hold among the faults. */
+  readonly hold: number
+  /** When the code got the response; null if it never did. */
+  readonly until: number | null
+}
+
+export function heldResponseOf(
+  message: number,
+  { timeline, trace }: { readonly timeline: Timeline; readonly trace: ColumnarTrace },
+): HeldResponse | undefined {
+  const { events, faults, messages } = timeline
+  const sent = trace.at(messages.row[message]!)
+  const causeOf = (row: number) => (row < 0 ? -1 : trace.causeOf(row))
+  for (const hold of eventsAt(events, messages.arrivedAt[message]!).map(index => events[index]!)) {
+    if (hold.code !== 'fault' || hold.fields.fault !== 'delay-message') continue
+    // The delivery causes the injection point, and that causes the hold.
+    const row = causeOf(causeOf(hold.row))
+    const delivery = row < 0 ? undefined : trace.at(row)
+    if (delivery?.type !== 'frame' || sent.type !== 'frame' || delivery.id !== sent.id) continue
+    const point = trace.at(causeOf(hold.row))
+    if (point.type !== 'observation' || point.event.kind !== 'injection-point') continue
+    if (!point.event.names.every(name => name.startsWith('after '))) continue
+    const until = faults.findLast(({ id, from }) => id === hold.fields.id && from === hold.time)?.to ?? Infinity
+    const stop = events.find(({ kind, host, row }) => kind === 'stopped' && host === delivery.to && row > hold.row)
+    return { hold: hold.fields.id, until: (stop?.time ?? Infinity) <= until ? null : until }
   }
   return undefined
 }

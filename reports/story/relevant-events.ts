@@ -129,7 +129,7 @@ function stepOf(group: readonly number[], timeline: Timeline, nameOf: RelevanceC
   }
 }
 
-/** A broker also releases the records of a member that is gone, which is not what a reader takes "released" for. */
+/** A broker releases the records of a member that is gone. */
 function whyReleased({ code, fields, involved, time }: TimelineEvent, { hosts }: Timeline): string {
   if (code !== 'share-records' || fields.change !== 'released') return ''
   const gone = hosts.find(({ name, process }) => involved.includes(name) && valueAt(process, time)?.status === 'down')

@@ -115,11 +115,11 @@ function checkWhy({ chain, ending }: Shown, number: number, texts: readonly stri
   if (chain.length > 0) assert.equal(chain[0], number, `${where} begins at that step`)
   assert.match(
     ending,
-    /^This step (?:is a fault|is an input|reads an input)|^It goes back to the (?:fault|input)|needed no fault|^No fault is known|^The trial has held/,
+    /^This step (?:is a fault|is an input|reads an input)|^This is no step|^It goes back to the (?:fault|input)|needed no fault|^No fault is known|^The trial has held/,
     where,
   )
   // The fault for which a request is held comes later, and is no cause of its step.
-  const origins = ending.replace(/The trial has held its request.*/, '').match(/\d+/g) ?? []
+  const origins = ending.replace(/The trial has held its .*/, '').match(/\d+/g) ?? []
   for (const origin of origins) assert.ok(chain.includes(Number(origin)), `${where} lists ${origin}`)
   if (texts[number - 1]!.startsWith('Fault')) assert.match(ending, /is a fault/, where)
   const faults = texts.flatMap((text, index) => (text.startsWith('Fault') && index + 1 < number ? index + 1 : []))

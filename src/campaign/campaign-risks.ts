@@ -12,7 +12,7 @@ import { unreachedBounds } from '../plan/conditions/condition-totals.ts'
 import type { CampaignOutcome, DistinctFailure } from './campaign-outcome.ts'
 import { type DamageRisk, limitFor } from '../trial/users/damage-risks.ts'
 
-export interface CampaignRisk extends Risk, RiskReport, Partial<Pick<DamageRisk, 'limit' | 'amount'>> {
+export interface CampaignRisk extends Risk, RiskReport, Partial<Pick<DamageRisk, 'limit' | 'amount' | 'candidates'>> {
   readonly workload: string
   /** Such as `never-handled when calls take 120 ms and 300 records wait`. */
   readonly text: string

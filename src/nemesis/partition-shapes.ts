@@ -90,6 +90,7 @@ const SHAPES = {
   primaries: { group: () => 'all leaders', cut: ({ leaders, servers }) => [leaders, without(servers, leaders)] },
   'isolate-client': {
     group: () => 'a client',
+    from: 'the servers',
     cut: ({ clients, pick, servers }) => [rotated(clients, pick).slice(0, 1), servers],
   },
   /** Brokers still reach each other. */
@@ -115,7 +116,7 @@ const SHAPES = {
    */
   survivor: {
     group: target => `every broker but ${target}`,
-    from: 'that broker and the controllers',
+    from: 'the remaining broker and the controllers',
     cut: choice => {
       const [one, others] = oneOf(choice.brokers, choice)
       return [one.length === 0 ? [] : without(others, choice.controllers), [...one, ...choice.controllers]]
@@ -136,7 +137,7 @@ const SHAPES = {
   /** `survivor` in ZooKeeper mode: only one broker keeps its session. */
   'registered-survivor': {
     group: target => `every broker but ${target}`,
-    from: 'that broker and ZooKeeper',
+    from: 'the remaining broker and ZooKeeper',
     cut: choice => {
       const [one, others] = oneOf(choice.brokers, choice)
       return [others, [...one, ...(choice.ensemble ?? [])]]
@@ -209,10 +210,9 @@ function ringPairs(ring: readonly string[]): readonly Pair[] {
   return pairs
 }
 
-/** Which messages are blocked, in words. Empty if all messages between the group and the other servers are blocked. */
+/** Which messages are blocked, in words. Most shapes leave the clients connected. */
 export function describeBlocked(shape: PartitionShape, direction: Direction): string {
   const { from }: Shape = SHAPES[shape]
-  if (from === undefined && direction === 'both') return ''
   const way = { both: 'to and from', out: 'to', in: 'from' }[direction]
   return ` (only messages ${way} ${from ?? 'the other servers'} are blocked)`
 }

@@ -315,7 +315,7 @@ function withRisk(model: ReportModel, { plan, repeated }: ReportRequest, result:
   const faults = repeated?.injected?.length ? repeated.injected : model.firedFaults
   const mayLackFaults = plan.served !== undefined && repeated?.injected === undefined
   const hasRandomEvents = result.choicesFired.length > 0 || result.faults.some(({ isHold }) => isHold)
-  const risk = riskSection(plan, { faults, hasRandomEvents, mayLackFaults }, require)
+  const risk = riskSection(plan, { faults, hasRandomEvents, mayLackFaults, steps: model.verdict.whatHappened }, require)
   return { ...model, verdict: { ...model.verdict, risk } }
 }
 

@@ -106,6 +106,14 @@ it('passes no value of a condition at which that condition alone has led to a fa
   fc.assert(property)
 })
 
+it('passes none of the experiments of a run whose damage names no record', () => {
+  const candidates = EXPERIMENTS.slice(0, 2).map(experimentText)
+  const damage = [{ command: 'replay', limit: 'deadLetters', amount: 1, text: '', candidates }]
+  const outcome = { ...outcomeOf([]), workloads: { a: { damage } } } as unknown as CampaignOutcome
+  const outcomes = EXPERIMENTS.map(one => cellsOf(outcome).get(experimentText(one))!.outcome)
+  expect(outcomes).toEqual(['possible risk', 'possible risk', 'passed', 'passed'])
+})
+
 it('has the same words on the page and in the terminal', () => {
   const [kill, , crash, otherCrash] = EXPERIMENTS
   const outcome = outcomeOf([

@@ -15,17 +15,18 @@ import {
   type Trigger,
 } from '../../src/nemesis/fault.ts'
 
+const OF_SERVERS = ' (only messages to and from the other servers are blocked)'
 const LEADER: Target = { role: 'leader', topic: 'a', partition: 1, pick: 0 }
 const HOST: Target = { host: 'broker-2' }
 const durationUs = 250_000
 
 const CASES: readonly (readonly [string, FaultAction])[] = [
   [
-    'network partition around the leader of a-1 for 0.25 s',
+    `network partition around the leader of a-1 for 0.25 s${OF_SERVERS}`,
     { kind: 'partition', shape: 'one', direction: 'both', target: LEADER, durationUs },
   ],
   [
-    'network partition around half of the servers for 0.25 s',
+    `network partition around half of the servers for 0.25 s${OF_SERVERS}`,
     { kind: 'partition', shape: 'halves', direction: 'both', target: LEADER, durationUs },
   ],
   [
@@ -38,7 +39,7 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
   ],
   [
     'network partition around every broker but broker-2 for 0.25 s' +
-      ' (only messages from that broker and the controllers are blocked)',
+      ' (only messages from the remaining broker and the controllers are blocked)',
     { kind: 'partition', shape: 'survivor', direction: 'in', target: HOST, durationUs },
   ],
   [
@@ -363,27 +364,27 @@ describe('a fault that has fired', () => {
 
   it('says what set it off', () => {
     expect(injected({ on, nth: 2, after: 191_000, since: 0, within: 1 }, LEADER, name)).toBe(
-      '0.19 s after the second ISR change of accounts-1, network partition around broker-1 for 0.25 s',
+      `0.19 s after the second ISR change of accounts-1, network partition around broker-1 for 0.25 s${OF_SERVERS}`,
     )
-    expect(injected({ at: 5 }, LEADER, undefined)).toBe('network partition around broker-1 for 0.25 s')
+    expect(injected({ at: 5 }, LEADER, undefined)).toBe(`network partition around broker-1 for 0.25 s${OF_SERVERS}`)
   })
 
   it('says what the host had just done, if it was hit for that', () => {
     const subject: Target = { role: 'subject', pick: 0 }
     expect(injected({ on, nth: 2, after: 0 }, subject, name)).toBe(
-      'network partition around broker-1, which had just changed the ISR of accounts-1, for 0.25 s',
+      `network partition around broker-1, which had just changed the ISR of accounts-1, for 0.25 s${OF_SERVERS}`,
     )
     expect(injected({ on, nth: 2, after: 0 }, subject, '')).toBe(
-      'at the second ISR change of accounts-1, network partition around broker-1 for 0.25 s',
+      `at the second ISR change of accounts-1, network partition around broker-1 for 0.25 s${OF_SERVERS}`,
     )
     expect(injected({ on, nth: 2, after: 5_000 }, subject, name)).toBe(
-      '5 ms after the second ISR change of accounts-1, network partition around broker-1 for 0.25 s',
+      `5 ms after the second ISR change of accounts-1, network partition around broker-1 for 0.25 s${OF_SERVERS}`,
     )
   })
 
   it('says that the event did not happen in time', () => {
     expect(injected({ on, nth: 2, after: 0, within: 1_458_000 }, LEADER, undefined)).toBe(
-      'after waiting 1.46 s in vain for an ISR change of accounts-1, network partition around broker-1 for 0.25 s',
+      `after waiting 1.46 s in vain for an ISR change of accounts-1, network partition around broker-1 for 0.25 s${OF_SERVERS}`,
     )
   })
 

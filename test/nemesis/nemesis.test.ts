@@ -26,7 +26,9 @@ describe('a network partition', () => {
       world.ping('broker-3', 'broker-2'),
       world.ping('client-1', 'broker-1'),
     ]).toEqual([undefined, undefined, 4, 4])
-    expect(world.faults).toEqual(['10 start 0 network partition around broker-1 for 0.1 s'])
+    expect(world.faults).toEqual([
+      '10 start 0 network partition around broker-1 for 0.1 s (only messages to and from the other servers are blocked)',
+    ])
     world.run(50)
     expect([world.ping('broker-1', 'broker-2'), world.ping('broker-2', 'broker-1')]).toEqual([4, 4])
     expect(world.faults.slice(1)).toEqual(['110 stop 0'])

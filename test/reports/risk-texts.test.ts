@@ -1,5 +1,6 @@
 /** A risk fails no campaign, so its files must not read as a failure, or claim more than its run has shown. */
 import { expect, it } from 'vitest'
+import type { StepCauses } from '../../reports/chain/why-chain.ts'
 import { outcomeOfRun } from '../../reports/ci/junit.ts'
 import { riskSection } from '../../reports/condition-sentence.ts'
 import { summaryMarkdown, terminalDigest } from '../../reports/text/terminal-digest.ts'
@@ -15,14 +16,31 @@ it.each(['SAFETY', 'LIVENESS', 'UNKNOWN'] as const)('a risk whose run has the ba
   expect(summaryMarkdown(risk)).toMatch(/^## RISK [^]*It is a failure with `vary: true`/)
 })
 
+const DOUBT = ' The risk may not need all that this run had.'
+const FAULT = { text: '', why: { follows: [], origin: 'fault' } } as const
+const decisive = (why: StepCauses) => ({ text: '', isDecisive: true, why }) as const
+
 it.each([
-  [{}, 'even without a fault'],
-  [{ faults: ['cut after Produce'] }, 'after a fault like this: cut after Produce'],
-  [{ hasRandomEvents: true }, 'after delays or broken connections like those of this run'],
-  [{ mayLackFaults: true }, 'as in this run'],
-])('the risk of a run with %j can happen %s', (more, clause) => {
-  const run = { faults: [], hasRandomEvents: false, mayLackFaults: false, ...more }
-  expect(riskSection({} as Plan, run, '').text).toBe(`In production, it can happen ${clause}.`)
+  [{}, ', even without a fault.'],
+  [{ mayLackFaults: true }, '.'],
+  [{ faults: ['cut after Produce'] }, `. The run had this fault: cut after Produce.${DOUBT}`],
+  [{ hasRandomEvents: true }, `. The run had delays or broken connections.${DOUBT}`],
+  [
+    { faults: ['kill'], steps: [decisive({ follows: [], isBeforeFaults: true }), FAULT] },
+    `. The run had this fault: kill. The decisive step came before any fault.${DOUBT}`,
+  ],
+  [
+    { faults: ['a', 'b', 'c'], steps: [FAULT, FAULT, decisive({ follows: [2] }), FAULT] },
+    `. The run had 3 faults. The decisive step goes back to the fault in step 2.${DOUBT}`,
+  ],
+])('a risk is not said to need what its run had: %j', (more, rest) => {
+  const run = { faults: [], hasRandomEvents: false, mayLackFaults: false, steps: [], ...more }
+  expect(riskSection({} as Plan, run, '').text).toBe(`In production, it can happen as in this run${rest}`)
+})
+
+it('a risk is not said to need the conditions of its run', () => {
+  const run = { faults: [], hasRandomEvents: false, mayLackFaults: false, steps: [] }
+  expect(riskSection({ conditions: { backlog: 5 } } as Plan, run, '').text).toMatch(/in which 5 records.*may not need/)
 })
 
 it('the damage of real processes names the experiment of its record', () => {
@@ -30,4 +48,9 @@ it('the damage of real processes names the experiment of its record', () => {
   const result = { verdict: 'valid', results: [{ risks: [{ id: 6 }, { id: 1 }, {}] }] }
   const found = damageOfRun({ plan: { cluster: {} }, result, finished } as unknown as ProcessRun)
   expect(found.map(({ damage }) => damage.faults)).toEqual(['cut before A', undefined, undefined])
+  expect(found.map(({ damage }) => damage.candidates)).toEqual([
+    undefined,
+    undefined,
+    ['kill before A', 'cut before A'],
+  ])
 })

@@ -215,8 +215,8 @@ function unseen(story: Story, scan: Scan, partition: PartitionReads | undefined,
     : `The polls have read ${show(key)} to its end`
   const claim =
     send.offset === -1
-      ? `${show(key)} holds record ${value}, because its send was acknowledged`
-      : `${show(key)} reaches offset ${send.offset}, because record ${value} was acknowledged there`
+      ? `${show(key)} must hold record ${value}, because its send was acknowledged`
+      : `${show(key)} must reach offset ${send.offset}, because record ${value} was acknowledged there`
   return {
     title: `Acknowledged record ${value} on ${show(key)} was never seen.`,
     evidence: {

@@ -266,8 +266,10 @@ function duplicate(story: Story, send: SendRecord, places: readonly (readonly [n
 function abortedRead(story: Story, send: SendRecord) {
   const key = send.key!
   const { offset } = send.committedRead
+  // The send of a transaction that is aborted may well have succeeded.
+  const failure = send.isInTransaction ? 'its transaction did not commit' : 'its send had failed'
   return {
-    title: `Record ${show(send.value)} was read from ${show(key)} although its send had failed.`,
+    title: `Record ${show(send.value)} was read from ${show(key)} although ${failure}.`,
     evidence: {
       value: send.value,
       offsets: [offset],
@@ -276,7 +278,7 @@ function abortedRead(story: Story, send: SendRecord) {
     },
     steps: story.ordered(...story.sending(send), story.committedRead(send)),
     contradiction:
-      `Record ${show(send.value)} must not be read from ${show(key)}, because its send failed; however, a reader got it at ` +
+      `Record ${show(send.value)} must not be read from ${show(key)}, because ${failure}; however, a reader got it at ` +
       `offset ${offset}.`,
     key,
     offset,

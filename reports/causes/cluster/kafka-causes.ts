@@ -119,16 +119,21 @@ function retryCauses({ finding, config }: FailedRun): Cause[] {
   const text =
     finding.guarantee === 'no-duplicate'
       ? 'Without idempotence, a broker cannot tell a retry from a new batch, and appends it again.'
-      : 'Without idempotence, a broker appends batches as they come, also a retried one after a later one.'
+      : 'A producer with several requests in flight (max.in.flight.requests.per.connection) can resend a batch after ' +
+        'it has sent or resent a later one. Without idempotence, a broker cannot tell their order.'
   return [causeOf('retry-without-idempotence', text, { maxInFlight: config.maxInFlight })]
 }
 
 function applicationCauses({ anomaly, checker }: Finding): Cause[] {
   switch (anomaly) {
-    case 'duplicate-output':
-    case 'repeated-delivery': {
+    case 'duplicate-output': {
       const text = 'The record was delivered, but not yet committed or acknowledged, so Kafka delivered it again.'
       return [causeOf('at-least-once', text, {})]
+    }
+    case 'repeated-delivery': {
+      const text = 'The record was delivered, but not yet stored as processed, so Kafka delivered it again.'
+      // A member of a share group commits no offset that it could store with its result.
+      return [{ ...causeOf('at-least-once', text, {}), fix: 'Make the work idempotent.' }]
     }
     case 'missing-output':
       // Any other pipeline may lack an output only because the final read was incomplete.

@@ -26,7 +26,11 @@ export function leaderChangeStorySteps(
     if (leader === null || leader === previousLeader) return []
     const isFirst = previousLeader === null
     previousLeader = leader
-    const text = `${leader} becomes the leader of ${key} in epoch ${state!.epoch}`
+    // A broker that is cut off or paused may never learn of its election.
+    const roles = timeline.partitions[key!]!.replicas[leader]?.role ?? []
+    const isUnaware = roles.length > 0 && roles.every(([, role]) => role.leader !== null || role.epoch < state!.epoch)
+    const office = `the leader of ${key} in epoch ${state!.epoch}`
+    const text = isUnaware ? `${leader} is elected ${office}, but never takes over` : `${leader} becomes ${office}`
     if (isFirst || time <= from || time >= to || existingSteps.some(step => showsElection(step, leader, time)))
       return []
     const event = eventsAt(timeline.events, time).find(index => {

@@ -17,6 +17,7 @@ import {
   type AppendedRecord,
   leaderAppends,
   lostCopyStorySteps,
+  replicasWith,
   topicOf,
 } from './leader-appends.ts'
 import { lostRecordStorySteps } from './lost-record.ts'
@@ -146,7 +147,11 @@ const withLastDecisive = (steps: readonly StoryStep[]): StoryStep[] =>
   steps.map(step => (step === steps.at(-1) ? { ...step, isDecisive: true } : step))
 
 function appendStepOf(append: Append, all: readonly Append[], timeline: Timeline): StoryStep {
-  const again = all.find(({ id }) => id === append.id) === append ? '' : ' again'
+  // A new leader may never have had the copy that the old one appended.
+  const hasHad = (earlier: Append): boolean =>
+    earlier.id === append.id &&
+    (earlier.partition !== append.partition || replicasWith(earlier, timeline).some(({ host }) => host === append.host))
+  const again = all.slice(0, all.indexOf(append)).some(hasHad) ? ' again' : ''
   return appendStoryStep(append, `record ${append.id}${again}`, timeline)
 }
 

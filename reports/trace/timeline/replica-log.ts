@@ -117,6 +117,13 @@ export class ReplicaLog {
   private removeFrom(offset: number, gone: Gone): void {
     const { held } = this
     while (held.length > this.deleted && held.at(-1)!.lastOffset >= offset) held.pop()!.gone = gone
+    this.limitWatermark(offset, gone.time)
+  }
+
+  /** A log that gets shorter takes its high watermark along, for which the trace has no row. */
+  private limitWatermark(end: number, time: number): void {
+    const [since = 0, offset = 0] = this.highWatermark.at(-1) ?? []
+    if (offset > end) addValue(this.highWatermark, Math.max(since, time), end)
   }
 
   private moveStart(offset: number, time: number): void {
@@ -177,6 +184,7 @@ export class ReplicaLog {
   /** Compares what was found on disk with what the log held before. */
   private load({ batches, logStartOffset, highWatermark }: ObservationOf<'log-loaded'>, time: number, lostAt: number) {
     this.moveStart(logStartOffset, time)
+    this.limitWatermark(batches.count === 0 ? logStartOffset : batches.last[batches.count - 1]! + 1, lostAt)
     addValue(this.highWatermark, time, highWatermark)
     const before = this.held.slice(this.deleted)
     const old = new Map(before.map(cell => [cell.firstOffset, cell]))

@@ -242,13 +242,13 @@ function highWatermark(event: Of<'high-watermark'>): Described {
 
 /**
  * What a leader of a share-partition does with records: the verb, and what stands between the partition and the member,
- * as in "offers offset 4 of orders-0 again, released by client-3".
+ * as in "offers offset 4 of orders-0 again, last delivered to client-3".
  */
 const SHARE_CHANGES: Readonly<
   Record<Exclude<Of<'share-records'>['change'], 'initialized' | 'start'>, readonly [verb: string, end: string]>
 > = {
   acquired: ['delivers', 'to'],
-  released: ['offers', 'again, released by'],
+  released: ['offers', 'again, last delivered to'],
   acknowledged: ['marks', 'as processed by'],
   archived: ['archives', 'permanently, last delivered to'],
 }

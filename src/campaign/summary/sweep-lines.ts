@@ -8,6 +8,7 @@ const WORDS: Readonly<Record<SweepCell['outcome'], string>> = {
   passed: 'ok',
   weak: 'weak',
   risk: 'risk',
+  'possible risk': 'risk?',
   expected: 'expected',
   failed: 'FAIL',
   unknown: '?',
@@ -16,6 +17,7 @@ const WORDS: Readonly<Record<SweepCell['outcome'], string>> = {
 }
 const LEGEND: Partial<typeof WORDS> = {
   weak: 'valid, but the fault may have hit a write whose loss would not show',
+  'possible risk': 'one of the experiments of this run has led to a risk',
   expected: 'failed as expected',
   unknown: 'no verdict',
   missed: 'the fault did not fire',

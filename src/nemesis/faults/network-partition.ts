@@ -41,7 +41,9 @@ export const networkPartition = defineFault('partition', fields, {
     `network partition around ${affected ?? describeGroup(shape, target)} ${lasting}` +
     (sides?.from
       ? ` (only messages to and from ${listed(sides.from)} are blocked)`
-      : describeBlocked(shape, direction)),
+      : sides !== undefined && direction === 'both'
+        ? ''
+        : describeBlocked(shape, direction)),
 
   schedule: 'general',
   weight: 4,

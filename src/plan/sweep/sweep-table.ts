@@ -7,9 +7,19 @@ import { count } from '../../base/text/words.ts'
 export interface SweepCell {
   /**
    * `missed`: the experiment ran, but its fault did not fire. `weak`: a loss might not have shown. `risk`: it
-   * passed, but a risk of the campaign has this fault.
+   * passed, but a risk of the campaign has this fault. `possible risk`: a risk comes from one of the experiments of its
+   * run.
    */
-  readonly outcome: 'passed' | 'weak' | 'risk' | 'expected' | 'failed' | 'unknown' | 'missed' | 'not tried'
+  readonly outcome:
+    | 'passed'
+    | 'weak'
+    | 'risk'
+    | 'possible risk'
+    | 'expected'
+    | 'failed'
+    | 'unknown'
+    | 'missed'
+    | 'not tried'
   readonly anomaly?: string
   /** The path of its report. */
   readonly report?: string
@@ -40,6 +50,7 @@ interface SweepRisk {
   readonly anomaly: string
   readonly report: string | null
   readonly faults?: string
+  readonly candidates?: readonly string[]
 }
 
 const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
@@ -84,6 +95,8 @@ export function sweepTable(
     if (own !== undefined) return linked({ outcome: 'failed', anomaly: own.anomaly }, own)
     const risk = cell.outcome === 'passed' ? risks.find(one => one.faults === text) : undefined
     if (risk !== undefined) return linked({ outcome: 'risk', anomaly: risk.anomaly }, risk)
+    const shared = cell.outcome === 'passed' ? risks.find(one => one.candidates?.includes(text)) : undefined
+    if (shared !== undefined) return linked({ outcome: 'possible risk', anomaly: shared.anomaly }, shared)
     // Failures with one anomaly may have different causes, each with a report of its own.
     const alike = failures.filter(({ anomaly }) => anomaly === cell.anomaly)
     const similar = alike.find(({ others = [] }) => others.some(({ seed }) => seeds.includes(seed))) ?? alike[0]

@@ -8,6 +8,8 @@ import { MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
 export interface DamageRisk extends AllowedDamage, Partial<RiskReport> {
   /** The experiment of its trial, such as `kill before OffsetCommit`. Absent if the faults were random. */
   readonly faults?: string
+  /** The experiments of its run, if there were several and the damage names no record. */
+  readonly candidates?: readonly string[]
   readonly token: string | null
   /** The shell command that replays the trial. */
   readonly command: string
@@ -51,7 +53,7 @@ export function riskFinding(workload: string, risk: AllowedDamage): Finding {
     isBuiltIn: true,
     guarantee: null,
     title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
-    contradiction: `This is only a risk. It is a failure with \`${limitFor(risk)}\`.`,
+    contradiction: '',
     evidence: { limit, amount, ...(id !== undefined && { id }) },
     steps: [],
   }

@@ -143,7 +143,8 @@ export function ancestorsIn(run: Run): (number: number) => number[] {
     const stop = timeline.events.find(
       one => one.code === 'process-stopped' && one.host === host && one.row > own[0]!.row,
     )
-    return [graph.nodeOf(host, stop?.row ?? Infinity)]
+    // A statement without a response waits until its process ends, but does not follow from that end.
+    return [graph.nodeOf(host, stop === undefined ? Infinity : Math.max(own[0]!.row, lastRowAt(stop.time - 1)))]
   }
 
   const isAmong = (step: StoryStep, nodes: ReadonlySet<number>): boolean => {

@@ -1,6 +1,7 @@
 /** The counterexamples of `trial guarantees` tell their mechanism, and "Why" leads from each step to its causes. */
 import { describe, expect, it } from 'vitest'
 import { whyChain } from '../../../reports/chain/why-chain.ts'
+import { logTable } from '../../../reports/page/client/replica-logs.ts'
 import { stepExchange } from '../../../reports/page/step-exchange.ts'
 import { GUARANTEE_ROWS } from '../../../src/campaign/guarantee-rows.ts'
 import { storedPlans } from '../../../src/campaign/stored-plans.ts'
@@ -82,13 +83,17 @@ describe('a counterexample', LONG, () => {
       /becomes the leader/,
     )
     expect(why(/becomes the leader/)).not.toMatch(/sends record|appends/)
+    expect(why(/appends record/)).toMatch(/^client-2 sends record 3[^\n]*$/)
   })
 
   it('of reordering has the retries in their order, and a truncation that no later send has caused', async () => {
-    const { expectInOrder, why } = await counterexample('retries-reorder')
+    const { run, expectInOrder, why } = await counterexample('retries-reorder')
     expectInOrder(/sends record 1 again, to broker-1, after NOT_LEADER/, /sends record 0 again/, /appends record 1,/)
     expect(why(/truncates/)).toMatch(/becomes the leader.*appends record 0/s)
     expect(why(/truncates/)).not.toMatch(/sends record 1/)
+    expect(why(/broker-1 appends record 1,/)).toMatch(/becomes the leader.*network partition/s)
+    expect(why(/broker-1 appends record 0,/)).not.toMatch(/truncates/)
+    expect(run.model.verdict.causes![0]!.text).toMatch(/^A producer with several requests in flight/)
   })
 
   it('without group metadata has the removal, the new owner, and the commit that is still accepted', async () => {
@@ -121,8 +126,29 @@ describe('a counterexample', LONG, () => {
   })
 
   it('of a share group says why the record is released', async () => {
-    const { why } = await counterexample('share-group')
+    const { run, texts, why } = await counterexample('share-group')
+    expect(texts.join()).not.toContain('released by')
+    expect(run.model.verdict.causes![0]!.fix).not.toContain('offset')
     expect(why(/delivery 2/)).toMatch(/client-1 is down, and has not acknowledged it.*crashes/s)
+  })
+
+  it('of an unclean election has its fault on the brokers that are cut off, and fences each by itself', async () => {
+    const { run, numberOf, why } = await counterexample('unclean')
+    const { faults, events, partitions } = run.timeline
+    expect(faults[1]!.hosts).toEqual(['broker-2', 'broker-3'])
+    expect(events[run.story[numberOf(/around broker-2 and broker-3/) - 1]!.event!]!.host).toBe('broker-2')
+    expect(why(/fences broker-3/)).toMatch(/around broker-2 and broker-3/)
+    expect(why(/fences broker-3/)).not.toMatch(/fences broker-2/)
+    expect(why(/broker-1 becomes the leader/)).toMatch(/fences broker-3.*broker-3 is elected .* never takes over/s)
+    const { rows } = logTable(partitions['orders-0']!, run.story[numberOf(/truncates/) - 1]!.time!, 0, 1)
+    expect(rows.map(({ highWatermark, end }) => [highWatermark, end])).toEqual(rows.map(() => [0, 0]))
+  })
+
+  it('of an aborted read says who has aborted, and not that the send has failed', async () => {
+    const { run, expectInOrder } = await counterexample('read-uncommitted')
+    expectInOrder(/reads record/, /client-1 chooses to abort the transaction/)
+    const { whatBroke, whyImpossible } = run.model.verdict
+    for (const text of [whatBroke, whyImpossible]) expect(text).toContain('its transaction did not commit')
   })
 
   it('has a power failure before the loss that it causes in the same instant', async () => {

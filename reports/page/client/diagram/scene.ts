@@ -78,6 +78,7 @@ function endBefore(steps: readonly StepMark[], line: MessageLine): MessageLine {
 
 function stepMarks(state: ExplorerState, lanes: DiagramLayout['lanes'], { width, rowHeight }: Layout): StepMark[] {
   const wanted = state.run.steps.flatMap(step => {
+    if (state.run.data.story[step.number - 1]!.code === 'left-out') return []
     const y = step.host < 0 ? sceneHeight(state, rowHeight) - STEP_RADIUS - 3 : lanes.get(step.host)
     const x = state.x(step.time, width)
     return y === undefined ? [] : [{ step, x: step.isTimed || x < 0 || x > width ? x : Math.min(width, x + 40), y }]

@@ -1,6 +1,6 @@
 /** The damage that a valid run of real processes has allowed, as plain data that a worker thread can send. */
 import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
-import { faultsOf } from '../../../plan/sweep/experiment.ts'
+import { experimentText, faultsOf } from '../../../plan/sweep/experiment.ts'
 import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 import { damageIn, type DamageRisk } from '../../../trial/users/damage-risks.ts'
 import { experimentIndexOfRecord } from './run-findings.ts'
@@ -17,11 +17,12 @@ export interface FoundDamage {
 export function damageOfRun(run: ProcessRun): FoundDamage[] {
   const { plan, result, baseline, relayNotAwaited, crossesWindow, finished } = run
   if (result.verdict !== 'valid') return []
-  // Damage that names no record can be placed only in a run with one experiment.
-  const experimentOf = (id: number | undefined) =>
-    id === undefined ? (finished.length === 1 ? finished[0] : undefined) : finished[experimentIndexOfRecord(run, id)]
+  const originOf = (id: number | undefined): Pick<DamageRisk, 'faults' | 'candidates'> =>
+    id === undefined && finished.length > 1
+      ? { candidates: finished.map(({ experiment }) => experimentText(experiment)) }
+      : faultsOf({ scenario: finished[id === undefined ? 0 : experimentIndexOfRecord(run, id)]?.experiment })
   return damageIn(result.results).map(damage => ({
-    damage: { ...damage, ...faultsOf({ scenario: experimentOf(damage.id)?.experiment }) },
+    damage: { ...damage, ...originOf(damage.id) },
     candidate: wholeRunCandidate(run),
     run: { plan, result, baseline, relayNotAwaited, crossesWindow },
   }))
