@@ -3,11 +3,12 @@
  * (`happened-before.ts`), and has changed something that it uses (`step-footprints.ts`).
  */
 import { FAULT_FAMILIES } from '../../src/nemesis/fault.ts'
+import type { StepExchange } from '../page/page-data.ts'
 import { stepExchange } from '../page/step-exchange.ts'
 import { heldRequestOf } from '../story/held-request.ts'
 import { isHarness } from '../story/host-names.ts'
 import type { StoryStep } from '../story/story.ts'
-import { happenedBefore } from '../trace/happened-before.ts'
+import { happenedBefore, type TracePlace } from '../trace/happened-before.ts'
 import { DATABASE, type Footprint, footprintsOf, type FootprintRun } from './step-footprints.ts'
 import { lacksResponse, placeOfStep } from './step-places.ts'
 import type { StepCauses } from './why-chain.ts'
@@ -30,14 +31,6 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
   const firstFault = timeline.events.find(({ kind, code }) => kind === 'fault' || code === 'fault')
   const firstFaultStep = footprints.findIndex(({ origin }) => origin === 'fault')
   const exchanges = story.map(step => stepExchange(step, run))
-  const cutsLinks = (position: number): boolean =>
-    timeline.faults.some(({ id, kind }) => id === places[position]!.fault && CUTS.has(kind))
-  // The first request of an input has reached the leader as it would without any network partition.
-  const isPlainAppend = (index: number): boolean => {
-    const [request = -1] = exchanges[index]!.messages
-    const isFirst = footprints.some(({ origin }, at) => origin === 'input' && exchanges[at]!.messages[0] === request)
-    return story[index]!.code === 'appended' && isFirst && timeline.messages.fate[request] === 0
-  }
   const ancestors: ReadonlySet<number>[] = []
   return story.map((step, index): StepCauses => {
     const { origin, uses } = footprints[index]!
@@ -49,13 +42,19 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
       time > invokedAt &&
       timeline.faults.some(({ id, to }) => id === places[position]!.fault && (to ?? time) >= invokedAt)
     const isOfAll = isConclusion(story, index, footprints[index]!, run)
+    // The first request of an input has reached the leader as it would without any network partition.
+    const [request = -1] = exchanges[index]!.messages
+    const isPlainAppend =
+      step.code === 'appended' &&
+      timeline.messages.fate[request] === 0 &&
+      footprints.some((one, at) => one.origin === 'input' && exchanges[at]!.messages[0] === request)
     const isLinked = (other: Footprint, position: number): boolean => {
       const isFault = other.origin === 'fault'
       // A fault that begins after a request may still decide its response. Only one on the database withholds it.
       const mayDecide = isFault && time > step.time! && (!isUnanswered || other.changes.includes(DATABASE))
       if (step.code === 'left-out' || !isBefore(position, index) || (position > index && !mayDecide)) return false
       if (isOfAll && (!hasMarks || story[position]!.isOnChain || isFault)) return true
-      if (isFault && cutsLinks(position) && isPlainAppend(index)) return false
+      if (isPlainAppend && cutsLinks(places[position]!.fault, run)) return false
       return (origin !== 'input' || isDuring(position)) && other.changes.some(name => uses.includes(name))
     }
     const linked = footprints.flatMap((other, position) => (isLinked(other, position) ? position : []))
@@ -68,24 +67,34 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
     const isBeforeFaults =
       (isUnanswered ? firstFault === undefined : time < (firstFault?.time ?? Infinity)) ||
       (time === firstFault?.time && time === step.time && index < firstFaultStep)
-    const event = timeline.events[step.event ?? -1]
-    const held = event && heldRequestOf(event, run)
-    const { heldResponse } = exchanges[index]!
-    const isResponseHeld = heldResponse?.until === null
-    const hold = held?.lostAt !== undefined ? held.hold : isResponseHeld ? heldResponse.hold : undefined
-    // A hold comes just before the fault that it aims, so its id is one lower.
-    const aimed = hold === undefined ? -1 : places.findIndex(({ fault }) => fault === hold + 1)
     return {
       follows: numbersOf(linked.filter(earlier => !indirect.has(earlier))),
       ...(unreached.length > 0 && { except: numbersOf(unreached) }),
       ...(shownOrigin && { origin: shownOrigin }),
       ...(isReadOfInput && { isReadOfInput }),
       ...(step.code === 'left-out' && { isOmission: true }),
-      ...(aimed >= 0
-        ? { heldFor: aimed + 1, ...(isResponseHeld && { isResponseHeld }) }
-        : isBeforeFaults && { isBeforeFaults }),
+      ...(holdOf(step, exchanges[index]!, places, run) ?? (isBeforeFaults && { isBeforeFaults })),
     }
   })
+}
+
+const cutsLinks = (fault: number | undefined, { timeline }: FootprintRun): boolean =>
+  timeline.faults.some(({ id, kind }) => id === fault && CUTS.has(kind))
+
+/** Finds the fault for which the trial has held a request or a response, which was then lost. */
+function holdOf(
+  step: StoryStep,
+  { heldResponse }: StepExchange,
+  places: readonly TracePlace[],
+  run: FootprintRun,
+): Pick<StepCauses, 'heldFor' | 'isResponseHeld'> | undefined {
+  const event = run.timeline.events[step.event ?? -1]
+  const held = event && heldRequestOf(event, run)
+  const isResponseHeld = heldResponse?.until === null
+  const hold = held?.lostAt !== undefined ? held.hold : isResponseHeld ? heldResponse.hold : undefined
+  // A hold comes just before the fault that it aims, so its id is one lower.
+  const aimed = hold === undefined ? -1 : places.findIndex(({ fault }) => fault === hold + 1)
+  return aimed < 0 ? undefined : { heldFor: aimed + 1, ...(isResponseHeld && { isResponseHeld }) }
 }
 
 const numbersOf = (positions: readonly number[]): number[] => positions.map(position => position + 1)

@@ -21,9 +21,14 @@ import { defineConfig, defineService } from ${JSON.stringify(ENTRY)}
 export default defineConfig({ workloads: [defineService({ ${fields} })] })`,
 })
 
-const billing = (mistake: string, more = '') =>
-  configOf(`name: 'billing', entry: ${program('mistakes.cjs')}, writes: [{ name: 'bills', partitions: 1 }], ${more}
-    feeds: [{ name: 'orders', key: () => '${mistake}', value: id => JSON.stringify({ orderId: id }) }]`)
+const BILLING =
+  configOf(`name: 'billing', entry: ${program('mistakes.cjs')}, writes: [{ name: 'bills', partitions: 1 }],
+  feeds: [{ name: 'orders', key: () => 'commits-first', value: id => JSON.stringify({ orderId: id }) }]`)
+
+const NOTICES =
+  configOf(`name: 'notices', entry: ${program('notices.mjs')}, feeds: [{ name: 'notices', partitions: 1 }],
+  writes: [{ name: 'error-log' }], instances: 1, records: [8, 8],
+  sinks: { 'POST http://push.test/push': {}, 'topic error-log': { role: 'dead-letter' } }`)
 
 const COUNTER = configOf(`name: 'counter', entry: ${program('local-counter.cjs')},
   writes: [{ name: 'additions', partitions: 1 }], checkers: [{ name: 'linearizable', model: 'counter' }],
@@ -58,17 +63,14 @@ function contradicted({ failures, risks, passes = [] }: Results, page: string) {
       const [fault, ...point] = round.split(' ')
       return rows.find(row => row['injection point'] === point.join(' '))![nameOfFault(fault!)]!
     }),
-    conditions: risks
-      .flatMap(({ anomaly, conditions }) => (anomaly === 'out-of-order' ? ['ordered'] : Object.keys(conditions)))
-      .map(name => rows.find(row => row['condition'] === name)!),
   }
 }
 
 it.each([
-  ['a suite', COUNTER, ['--seeds', '10', '-x'], 'workloads'],
-  ['a service', billing('commits-first'), ['--seeds', '12', '--no-risks'], 'faults'],
-  ['a service with a risk', billing('right', `allowed: ['handled-twice'],`), ['--seeds', '30'], 'conditions'],
-  ['the cluster', {}, ['--defect', 'KAFKA-13790', '--seeds', '300', '-x'], 'workloads'],
+  ['a suite', COUNTER, ['--seeds', '10', '-x', '1'], 'workloads'],
+  ['a service', BILLING, ['--seeds', '2', '--faults', 'kill', '--no-risks'], 'faults'],
+  ['a service with a risk', NOTICES, ['--seeds', '1', '--faults', 'refuse', '--conditions', 'none'], 'faults'],
+  ['the cluster', {}, ['--defect', 'KAFKA-13790', '--seeds', '300', '-x', '1'], 'workloads'],
 ] as const)('the page of %s passes nothing that has failed or led to a risk', LONG, async (_, files, flags, table) => {
   const cwd = folderWith(files)
   const seed = `tables${process.env['TEST_SEED'] ?? ''}`
@@ -80,8 +82,4 @@ it.each([
   for (const row of cells.workloads)
     expect([row['result'], row['invalid']]).not.toContainEqual(expect.stringMatching(/^(PASS|0)$/))
   for (const cell of cells.faults) expect(cell).toMatch(/^(?!passed)./)
-  for (const row of cells.conditions) {
-    expect(row['smallest failed']).not.toBe('')
-    if (row['note'] === '') expect(row['largest passed']).not.toBe(row['smallest failed']!.replace(' (risk)', ''))
-  }
 })

@@ -8,12 +8,12 @@ import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts
 import { chunkFrame } from '../../../src/simulator/api/network.ts'
 import { ServiceTrace } from '../story/service-trace.ts'
 
-/** Each statement and each end of a process is a step. */
+/** Each statement is a step. */
 function toldRun({ trace }: ServiceTrace, ...more: StoryStep[]) {
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const run = { timeline, trace, history: [], nameOf: String }
   const steps = timeline.events.flatMap((event, index): StoryStep[] => {
-    if (event.code !== 'service-queried' && event.code !== 'fault') return []
+    if (event.code !== 'service-queried') return []
     const step = { ...stepAt({ code: 'event' }, event.text, index, event), isOnChain: true } as const
     return [timeline.events[index + 1]?.code === 'service-query-ended' ? { ...step, end: index + 1 } : step]
   })
@@ -42,6 +42,7 @@ it('gives no causes for the line that counts the steps that are left out', () =>
 
 it('shows a statement only with messages of its own connection', () => {
   const run = new ServiceTrace()
+  for (const host of ['client-1', 'postgres']) run.trace.process('started', 0, host, 0, '')
   const packet = { from: 'client-1', to: 'postgres', frame: chunkFrame(Uint8Array.of(1)), size: 1 }
   for (const [id, sql] of ['COMMIT', 'BEGIN'].entries())
     run.observe(id, 'client-1', { kind: 'service-queried', id, connection: id, link: id, sql, source: null })
