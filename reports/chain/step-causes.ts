@@ -65,7 +65,7 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
     const isReadOfInput = linked.length === 0 && readsInput(step, run)
     const shownOrigin = isReadOfInput ? 'input' : origin
     const isBeforeFaults =
-      (isUnanswered ? firstFault === undefined : time < (firstFault?.time ?? Infinity)) ||
+      time < (firstFault?.time ?? Infinity) ||
       (time === firstFault?.time && time === step.time && index < firstFaultStep)
     return {
       follows: numbersOf(linked.filter(earlier => !indirect.has(earlier))),
@@ -73,7 +73,7 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
       ...(shownOrigin && { origin: shownOrigin }),
       ...(isReadOfInput && { isReadOfInput }),
       ...(step.code === 'left-out' && { isOmission: true }),
-      ...(holdOf(step, exchanges[index]!, places, run) ?? (isBeforeFaults && { isBeforeFaults })),
+      ...(holdOf(step, exchanges[index]!, places, run) ?? (isBeforeFaults && !isUnanswered && { isBeforeFaults })),
     }
   })
 }

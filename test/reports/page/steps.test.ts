@@ -60,7 +60,7 @@ it('follows a statement to the writes of its table, and not to those of another'
   expect(whyChain(causes, 1).ending).toBe('This step is an input.')
 })
 
-it('follows a statement to a fault that begins before its response', () => {
+it('does not follow a statement without a response to the later crash of its process', () => {
   const trace = new ServiceTrace()
     .query(1_000, 'client-3', 'INSERT INTO bills VALUES (1)', null)
     .observe(2_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: '' })
@@ -69,7 +69,7 @@ it('follows a statement to a fault that begins before its response', () => {
   const fault = { id: 0, kind: 'crash', text: '', hosts: ['client-3'], from: 2_000, to: null }
   const story = [...run.story, stepAt({ code: 'event' }, '', stop, run.timeline.events[stop]!)]
   const causes = stepCauses(story, { ...run, timeline: { ...run.timeline, faults: [fault] } })
-  expect(whyChain(causes, 1)).toEqual({ numbers: [1, 2], ending: 'It goes back to the fault in step 2.' })
+  expect(whyChain(causes, 1)).toEqual({ numbers: [1], ending: 'No fault is known to have affected this step.' })
 })
 
 it.each(['valueOf', 'toString', 'constructor'])('finds no request for an operation named %s', f => {
