@@ -67,13 +67,14 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
     const isBeforeFaults =
       time < (firstFault?.time ?? Infinity) ||
       (time === firstFault?.time && time === step.time && index < firstFaultStep)
+    const mayBeWithheld = isUnanswered && timeline.faults.length > 0
     return {
       follows: numbersOf(linked.filter(earlier => !indirect.has(earlier))),
       ...(unreached.length > 0 && { except: numbersOf(unreached) }),
       ...(shownOrigin && { origin: shownOrigin }),
       ...(isReadOfInput && { isReadOfInput }),
       ...(step.code === 'left-out' && { isOmission: true }),
-      ...(holdOf(step, exchanges[index]!, places, run) ?? (isBeforeFaults && !isUnanswered && { isBeforeFaults })),
+      ...(holdOf(step, exchanges[index]!, places, run) ?? (isBeforeFaults && !mayBeWithheld && { isBeforeFaults })),
     }
   })
 }

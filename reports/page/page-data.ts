@@ -3,7 +3,6 @@
  * is static HTML, and needs no script.
  */
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import type { HeldResponse } from '../story/held-request.ts'
 import type { StepCauses } from '../chain/why-chain.ts'
 import type { Latencies } from '../history/latencies.ts'
 import type { StoryStep } from '../story/story.ts'
@@ -31,6 +30,13 @@ export interface PageData {
   readonly involved?: InvolvedParts
   /** What clients have sent. Absent in older pages. */
   readonly input?: PageOutput
+}
+
+export interface HeldResponse {
+  /** The id of the hold among the faults. */
+  readonly hold: number
+  /** When the code got the response; null if it never did. */
+  readonly until: number | null
 }
 
 export interface StepExchange {

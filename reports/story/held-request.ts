@@ -3,6 +3,7 @@
  * process, so the trace has the request only later or never, and the response before the code gets it.
  */
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { HeldResponse } from '../page/page-data.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt, stopAfter } from './events-at.ts'
 
@@ -37,13 +38,6 @@ export function heldRequestOf(
     return { hold: hold.fields.id, peer: point.event.peer, lostAt: stop && stop.time <= until ? stop.time : undefined }
   }
   return undefined
-}
-
-export interface HeldResponse {
-  /** The id of the hold among the faults. */
-  readonly hold: number
-  /** When the code got the response; null if it never did. */
-  readonly until: number | null
 }
 
 export function heldResponseOf(

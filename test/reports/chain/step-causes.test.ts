@@ -7,6 +7,7 @@ import { stepAt, type StoryStep, untimedStep } from '../../../reports/story/stor
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { chunkFrame } from '../../../src/simulator/api/network.ts'
 import { ServiceTrace } from '../story/service-trace.ts'
+import { SuiteTrace } from './suite-trace.ts'
 
 /** Each statement is a step. */
 function toldRun({ trace }: ServiceTrace, ...more: StoryStep[]) {
@@ -48,4 +49,16 @@ it('shows a statement only with messages of its own connection', () => {
     run.observe(id, 'client-1', { kind: 'service-queried', id, connection: id, link: id, sql, source: null })
   run.trace.frame('sent', 1, { ...packet, id: 1, connection: 1 })
   expect([1, 2].map(toldRun(run).messagesOf)).toEqual([[], [0]])
+})
+
+it.each([
+  ['at the end of the trial', 0, false],
+  ['long before it', 30e6, true],
+])('tells the disconnect of a consumer only if it is early: %s', (_, waitUs, isTold) => {
+  const trace = new SuiteTrace().invoke(1, 'add', 8).end(1)
+  trace.run.observe(trace.now, 'client-1', { kind: 'service-disconnects', groupId: 'g', source: null })
+  trace.sql(1, 'SELECT 1', 'SELECT 1').wait(waitUs)
+  trace.run.observe(trace.now, 'client-1', { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
+  const { story } = trace.invoke(2, 'read').end(2, []).checkedBy({ name: 'set' })
+  expect(story.some(({ text }) => text.includes('disconnects'))).toBe(isTold)
 })
