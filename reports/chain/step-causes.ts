@@ -5,8 +5,11 @@
 import { FAULT_FAMILIES } from '../../src/nemesis/fault.ts'
 import type { StepExchange } from '../page/page-data.ts'
 import { stepExchange } from '../page/step-exchange.ts'
+import { stopAfter } from '../story/events-at.ts'
 import { heldRequestOf } from '../story/held-request.ts'
 import { isHarness } from '../story/host-names.ts'
+import { SHUTDOWN_US } from '../story/service/client-calls.ts'
+import { isEndOfTrial } from '../story/service/service-run.ts'
 import type { StoryStep } from '../story/story.ts'
 import { happenedBefore, type TracePlace } from '../trace/happened-before.ts'
 import { DATABASE, type Footprint, footprintsOf, type FootprintRun } from './step-footprints.ts'
@@ -33,6 +36,10 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
   const exchanges = story.map(step => stepExchange(step, run))
   const ancestors: ReadonlySet<number>[] = []
   return story.map((step, index): StepCauses => {
+    if (step.code === 'left-out' || isOfShutdown(step, run)) {
+      ancestors.push(new Set())
+      return { follows: [], ...(step.code === 'left-out' ? { isOmission: true } : { isOfShutdown: true }) }
+    }
     const { origin, uses } = footprints[index]!
     const isUnanswered = lacksResponse(step, timeline.events)
     const time = Math.max(step.time ?? timeline.end, ...places[index]!.to.map(({ row }) => trace.at(row).time))
@@ -52,7 +59,7 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
       const isFault = other.origin === 'fault'
       // A fault that begins after a request may still decide its response. Only one on the database withholds it.
       const mayDecide = isFault && time > step.time! && (!isUnanswered || other.changes.includes(DATABASE))
-      if (step.code === 'left-out' || !isBefore(position, index) || (position > index && !mayDecide)) return false
+      if (!isBefore(position, index) || (position > index && !mayDecide)) return false
       if (isOfAll && (!hasMarks || story[position]!.isOnChain || isFault)) return true
       if (isPlainAppend && cutsLinks(places[position]!.fault, run)) return false
       return (origin !== 'input' || isDuring(position)) && other.changes.some(name => uses.includes(name))
@@ -73,10 +80,19 @@ export function stepCauses(story: readonly StoryStep[], run: FootprintRun): Step
       ...(unreached.length > 0 && { except: numbersOf(unreached) }),
       ...(shownOrigin && { origin: shownOrigin }),
       ...(isReadOfInput && { isReadOfInput }),
-      ...(step.code === 'left-out' && { isOmission: true }),
       ...(holdOf(step, exchanges[index]!, places, run) ?? (isBeforeFaults && !mayBeWithheld && { isBeforeFaults })),
     }
   })
+}
+
+/** At its end, the trial stops each process, whose consumer then disconnects. */
+function isOfShutdown(step: StoryStep, run: FootprintRun): boolean {
+  const { events } = run.timeline
+  const event = events[step.event ?? -1]
+  if (event?.code !== 'service-disconnects') return false
+  const stop = stopAfter(event, events)
+  if (stop === undefined || stop.time - event.time >= SHUTDOWN_US) return false
+  return isEndOfTrial(events.indexOf(stop), run)
 }
 
 const cutsLinks = (fault: number | undefined, { timeline }: FootprintRun): boolean =>

@@ -15,6 +15,8 @@ export interface StepCauses {
   readonly isResponseHeld?: true
   /** It only says that steps are left out. */
   readonly isOmission?: true
+  /** The trial has stopped the process, at its end. */
+  readonly isOfShutdown?: true
   /** No fault of the run had begun yet. */
   readonly isBeforeFaults?: true
 }
@@ -36,11 +38,13 @@ export function whyChain(causes: readonly StepCauses[], number: number): WhyChai
     heldFor,
     isResponseHeld,
     isOmission,
+    isOfShutdown,
     except = [],
   } = causes[number - 1]!
   const others = [...reached].slice(1).filter(one => !except.includes(one))
   const numbers = [number, ...others.sort((a, b) => b - a)]
   if (isOmission) return { numbers, ending: 'This is no step of the run.' }
+  if (isOfShutdown) return { numbers, ending: 'This step is part of the shutdown at the end of the trial.' }
   if (origin === 'fault') return { numbers, ending: 'This step is a fault that the trial injected.' }
   if (isReadOfInput) return { numbers, ending: 'This step reads an input.' }
   if (origin === 'input' && numbers.length === 1) return { numbers, ending: 'This step is an input.' }

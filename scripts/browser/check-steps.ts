@@ -115,7 +115,7 @@ function checkWhy({ chain, ending }: Shown, number: number, texts: readonly stri
   if (chain.length > 0) assert.equal(chain[0], number, `${where} begins at that step`)
   assert.match(
     ending,
-    /^This step (?:is a fault|is an input|reads an input)|^This is no step|^It goes back to the (?:fault|input)|needed no fault|^No fault is known|^The trial has held/,
+    /^This step (?:is a fault|is an input|is part of|reads an input)|^This is no step|^It goes back to the (?:fault|input)|needed no fault|^No fault is known|^The trial has held/,
     where,
   )
   // The fault for which a request is held comes later, and is no cause of its step.

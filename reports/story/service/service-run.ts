@@ -132,7 +132,10 @@ function stopOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'pr
  * SIGTERM, and is not started again. The host of a real process does start again, since the simulation goes on to its
  * checks, but nothing runs there.
  */
-export function isEndOfTrial(index: number, { timeline: { events }, trace, isReal }: ServiceRun): boolean {
+export function isEndOfTrial(
+  index: number,
+  { timeline: { events }, trace, isReal }: Pick<ServiceRun, 'timeline' | 'trace' | 'isReal'>,
+): boolean {
   const { host } = events[index]!
   const { reason } = stopOf(events[index]!, trace)!
   const isStartedAgain =

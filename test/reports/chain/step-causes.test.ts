@@ -7,14 +7,13 @@ import { stepAt, type StoryStep, untimedStep } from '../../../reports/story/stor
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { chunkFrame } from '../../../src/simulator/api/network.ts'
 import { ServiceTrace } from '../story/service-trace.ts'
-import { SuiteTrace } from './suite-trace.ts'
 
-/** Each statement is a step. */
+/** Each statement and each disconnect is a step. */
 function toldRun({ trace }: ServiceTrace, ...more: StoryStep[]) {
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const run = { timeline, trace, history: [], nameOf: String }
   const steps = timeline.events.flatMap((event, index): StoryStep[] => {
-    if (event.code !== 'service-queried') return []
+    if (event.code !== 'service-queried' && event.code !== 'service-disconnects') return []
     const step = { ...stepAt({ code: 'event' }, event.text, index, event), isOnChain: true } as const
     return [timeline.events[index + 1]?.code === 'service-query-ended' ? { ...step, end: index + 1 } : step]
   })
@@ -52,13 +51,11 @@ it('shows a statement only with messages of its own connection', () => {
 })
 
 it.each([
-  ['at the end of the trial', 0, false],
-  ['long before it', 30e6, true],
-])('tells the disconnect of a consumer only if it is early: %s', (_, waitUs, isTold) => {
-  const trace = new SuiteTrace().invoke(1, 'add', 8).end(1)
-  trace.run.observe(trace.now, 'client-1', { kind: 'service-disconnects', groupId: 'g', source: null })
-  trace.sql(1, 'SELECT 1', 'SELECT 1').wait(waitUs)
-  trace.run.observe(trace.now, 'client-1', { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
-  const { story } = trace.invoke(2, 'read').end(2, []).checkedBy({ name: 'set' })
-  expect(story.some(({ text }) => text.includes('disconnects'))).toBe(isTold)
+  [1_000, [4], /part of the shutdown/],
+  [30e6, [4, 3, 2, 1], /needed no fault/],
+])('takes a disconnect %i microseconds before the end of the trial for its shutdown, or not', (us, numbers, ending) => {
+  const run = twice('DELETE FROM outbox')
+    .observe(40_000, 'client-1', { kind: 'service-disconnects', groupId: 'g', source: null })
+    .observe(40_000 + us, 'client-1', { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
+  expect(toldRun(run).why(4)).toEqual({ numbers, ending: expect.stringMatching(ending) })
 })
