@@ -48,6 +48,17 @@ interface Client {
   readonly advice: { readonly [goal in Goal]?: string | null }
 }
 
+/** Confluent's client has taken over the API of node-rdkafka. */
+const WITH_CALLBACKS = {
+  commit:
+    "if commits stay automatic, set `'enable.auto.offset.store': false`, and call " +
+    '`offsetsStore([{ topic, partition, offset: offset + 1 }])` after the work',
+  start: "put `'auto.offset.reset': 'earliest'` into the consumer's second argument",
+  send: "set `dr_cb: true`, and commit or store an offset only after a `'delivery-report'` without an error",
+  acks: "put `acks: -1` into the producer's second argument",
+  idempotence: "create the producer with `'enable.idempotence': true`",
+}
+
 const SETTINGS = {
   kafkajs: {
     names: /^kafkajs/,
@@ -120,7 +131,7 @@ const SETTINGS = {
       idempotence: 'set `enable.idempotence=true`',
     },
   },
-  // Both of its APIs send the same name, so the advice has only settings that both accept.
+  // Both of its APIs send the same name. Only the simulation tells them apart, so both must accept these settings.
   '@confluentinc/kafka-javascript': {
     names: /^confluent-kafka-javascript/,
     wraps: 'librdkafka',
@@ -132,6 +143,21 @@ const SETTINGS = {
       acks: 'create the producer with `acks: -1`',
       idempotence: "create the producer with `'enable.idempotence': true`",
     },
+  },
+  '@confluentinc/kafka-javascript with callbacks': {
+    names: /^@confluentinc\/kafka-javascript with callbacks$/,
+    wraps: '@confluentinc/kafka-javascript',
+    docs: 'https://github.com/confluentinc/confluent-kafka-javascript/blob/master/INTRODUCTION.md',
+    since: '1.9.1',
+    advice: WITH_CALLBACKS,
+  },
+  'node-rdkafka': {
+    names: /^node-rdkafka$/,
+    wraps: 'librdkafka',
+    docs: 'https://github.com/Blizzard/node-rdkafka',
+    since: '3.6.1',
+    defaultAcks: 'all',
+    advice: WITH_CALLBACKS,
   },
   aiokafka: {
     names: /^aiokafka/,

@@ -4,7 +4,7 @@ import { attemptText, hasSucceeded } from './service/attempts.ts'
 import { builtInEvidence, callEvidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { chainOf, type EffectChain, type FindingQuestion } from '../chain/chain.ts'
 import { checkerStorySteps } from './checker-steps.ts'
-import { clientActivity, observedEvents, type EventOfProcess, isSameProcess } from './observed-events.ts'
+import { clientActivity, idsIn, observedEvents, type EventOfProcess, isSameProcess } from './observed-events.ts'
 import { commitAfter } from './service/service-commits.ts'
 import { containsRecord, findSubject, type PartitionOffset } from './find-subject.ts'
 import { effectsOf, type Fetch, isRequest, isWrite, mayHaveWritten, type UserRequest } from '../chain/effects.ts'
@@ -23,7 +23,7 @@ import { resultOf, surelyBelongsTo, tokensOf } from './service/compare-runs.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
 import { short, type UserRun } from './action.ts'
 import { untimedStep, type StoryStep } from './story.ts'
-import { confirmedCommits, earlyDisconnects, fetchControlCalls, SHUTDOWN_US } from './service/client-calls.ts'
+import { confirmedCommits, earlyDisconnects, fetchControlCalls, SHUTDOWN_US, storeFor } from './service/client-calls.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/names/partition-name.ts'
 import { requestedCommits } from './service/requested-commits.ts'
@@ -58,10 +58,14 @@ export function findingEvents(question: FindingQuestion | undefined, run: UserRu
     run,
   )
   const events = [...parts.flatMap(one => one.events), ...named.flatMap(({ event }) => event ?? [])]
+  const values = [...new Set(parts.flatMap(one => one.values))]
+  const failedDeliveries = observedEvents('service-delivery-failed', 'failed', run.timeline, run.trace)
+    .filter(({ data }) => idsIn(data.record).some(id => values.includes(id)))
+    .map(({ index }) => index)
   return {
-    events: [...events, ...groundsOf(new Set(events), run)],
+    events: [...events, ...groundsOf(new Set(events), run), ...failedDeliveries],
     decisive: parts.find(({ decisive }) => decisive !== undefined)?.decisive,
-    values: [...new Set(parts.flatMap(({ values }) => values))],
+    values,
     late: parts.flatMap(({ late = [] }) => late),
   }
 }
@@ -86,9 +90,10 @@ function groundsOf(events: ReadonlySet<number>, run: UserRun): number[] {
 const NONE: FindingEvents = { events: [], values: [] }
 
 /** A commit decides whether a record comes again. */
-function commitsAfter(read: EventOfProcess, record: PartitionOffset, { timeline, trace }: UserRun): number[] {
-  const commit = commitAfter(read, record, timeline, trace)
-  return [commit?.refusedBefore, commit].flatMap(one => one?.toldAt ?? [])
+function commitsAfter(read: EventOfProcess, record: PartitionOffset, run: UserRun): number[] {
+  const commit = commitAfter(read, record, run.timeline, run.trace)
+  const store = commit && storeFor(commit, read, record, run)
+  return [store?.index, commit?.refusedBefore?.toldAt, commit?.toldAt].filter(index => index !== undefined)
 }
 
 const eventsOfChain = ({ links }: EffectChain, run: UserRun): number[] =>

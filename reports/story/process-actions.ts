@@ -33,6 +33,7 @@ import { FEW_FAULTS } from './fault-steps.ts'
 /** These events are steps in the words of the timeline. */
 const ALWAYS: ReadonlySet<EventCode> = new Set([
   'service-begins-at-end',
+  'service-delivery-failed',
   'service-records-dropped',
   'service-records-resent',
   'service-send-threw',
@@ -216,6 +217,9 @@ function controlActions(run: UserRun): Action[] {
   return [...controls, ...earlyDisconnects(run).map(({ index }) => eventAction(index, run, 'consumer-controlled'))]
 }
 
+/** `console.error` prints the stack and the fields of an error on such lines. */
+const CONTINUED = /^(?:\s|}$)/
+
 /** Describes thrown errors, and the lines that are logged as errors, directly after one, or about the finding's input. */
 function errorActions(values: readonly string[], run: UserRun): Action[] {
   const { timeline, trace } = run
@@ -246,11 +250,12 @@ function errorActions(values: readonly string[], run: UserRun): Action[] {
     })
   })
   const ids = values.filter(value => idsIn(value).length > 0)
-  const lines = observedEvents('service-wrote', 'note', timeline, trace).flatMap(({ index, event, data }) => {
+  const lines = observedEvents('service-wrote', 'note', timeline, trace).flatMap(({ index, event, data }, nth, all) => {
     const line = data.line.split('\n', 1)[0]!
     // kafkajs also logs the errors that it retries by itself.
     if (KAFKA_CLIENT_LOG.test(line) && !line.includes('Crash')) return []
-    const isTrouble = isLoggedError(line) || failed.has(instantOf(event))
+    const isContinued = CONTINUED.test(line) && nth > 0 && instantOf(all[nth - 1]!.event) === instantOf(event)
+    const isTrouble = !isContinued && (isLoggedError(line) || failed.has(instantOf(event)))
     if (!isTrouble && !ids.some(id => hasName(line, id))) return []
     const isRoutine = thrownAt.get(instantOf(event))?.some(one => line.includes(bare(one.data.error))) === true
     return withKey({ ...eventAction(index, run, 'logged'), isTrouble, isRoutine })

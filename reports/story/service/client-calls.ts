@@ -2,7 +2,9 @@
 import { partitionName } from '../../../src/base/names/partition-name.ts'
 import { attemptsIn } from './attempts.ts'
 import type { ServiceRun } from './service-run.ts'
-import { type TracedEvent, isSameProcess, observedEvents } from '../observed-events.ts'
+import type { PartitionOffset } from '../find-subject.ts'
+import type { ServiceCommit } from './service-commits.ts'
+import { type EventOfProcess, type TracedEvent, isSameProcess, observedEvents } from '../observed-events.ts'
 
 type FetchCall = TracedEvent<'service-controls-fetch'>
 
@@ -41,6 +43,28 @@ export function isNeverResumed(pause: FetchCall, run: ServiceRun): boolean {
 export const appliesTo = ({ data: { topic, partitions } }: FetchCall, name: string): boolean =>
   partitions?.some(partition => partitionName(topic, partition) === name) ??
   name.slice(0, name.lastIndexOf('-')) === topic
+
+/** Returns the store that put a record into a commit after `read`, unless that commit had offsets of its own. */
+export function storeFor(
+  commit: ServiceCommit,
+  read: EventOfProcess,
+  record: PartitionOffset,
+  { timeline, trace }: ServiceRun,
+): EventOfProcess | undefined {
+  const isOfCommit = (one: EventOfProcess & { readonly data: { readonly groupId: string } }): boolean =>
+    one.index < commit.index && one.data.groupId === commit.data.groupId && isSameProcess(one, commit)
+  const store = observedEvents('service-stores-offset', 'call', timeline, trace).find(
+    one =>
+      one.index > read.index &&
+      isOfCommit(one) &&
+      partitionName(one.data.topic, one.data.partition) === record.partition &&
+      one.data.offset > record.offset,
+  )
+  const isOfStored = observedEvents('service-commits-stored', 'call', timeline, trace).some(
+    call => isOfCommit(call) && call.index > (store?.index ?? Infinity),
+  )
+  return isOfStored || (commit.data.source === null && commit.data.transactionalId === null) ? store : undefined
+}
 
 /** Returns the commits that brokers have confirmed, with one entry for each partition. */
 export const confirmedCommits = ({ timeline, trace }: ServiceRun) =>

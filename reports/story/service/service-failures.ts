@@ -6,7 +6,7 @@ import type { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.
 import type { FaultSpan, Timeline } from '../../trace/timeline/timeline.ts'
 import { isBaselineError } from '../finding-fields.ts'
 import { sinkOf, type Query } from './service-queries.ts'
-import { type EventOfProcess, type TracedEvent, observedEvents, processOf } from '../observed-events.ts'
+import { type EventOfProcess, type TracedEvent, idsIn, observedEvents, processOf } from '../observed-events.ts'
 import { RECORD_IDS } from '../../../src/base/names/record-ids.ts'
 
 /** The period in which one process handled the record with this id. */
@@ -52,8 +52,8 @@ export interface HandlingError extends Pick<EventOfProcess, 'index' | 'event'> {
 }
 
 /**
- * Finds the first statement that failed, such as a BEGIN or a lookup. A failure to connect leaves no statement, so the
- * first logged error is the fallback. Anything that contains only other records' ids is ignored.
+ * Finds the first statement or delivery that failed, such as a BEGIN or a lookup. A failure to connect leaves neither,
+ * so the first logged error is the fallback. Anything that contains only other records' ids is ignored.
  */
 export function errorDuring(
   { id, read, until, queries }: RecordHandling,
@@ -77,6 +77,10 @@ export function errorDuring(
     const outcome = failed.end === undefined ? 'no response' : `the error ${failed.end.data.error}`
     return { ...failed, text: `gets ${outcome} from its database: ${failed.data.sql}.`, isLogged: false }
   }
+  const undelivered = observedEvents('service-delivery-failed', 'failed', timeline, trace).find(
+    one => isDuring(one, '') && idsIn(one.data.record).includes(id),
+  )
+  if (undelivered !== undefined) return { ...undelivered, text: `${undelivered.event.text}.`, isLogged: false }
   // If the service got an error that it also gets without faults, the logged line may be about that one.
   if (queries.some(query => isDuring(query, '') && isBaseline(query))) return undefined
   const logged = loggedErrors({ timeline, trace }).find(

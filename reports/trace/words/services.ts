@@ -63,6 +63,32 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     const text = event.call === 'seek' ? `seeks to offset ${event.offset} of ${target}` : `${call}s ${target}`
     return { kind: 'call', weight: 1, text, label: `${call}s`, about: [] }
   },
+  'service-stores-offset': ({ by, offset, source, ...place }) => {
+    const stored = `offset ${offset} of ${partitionNameOf(place)} for the next commit`
+    const text =
+      by === 'poll'
+        ? `polls the record at offset ${offset - 1}, whereupon librdkafka stores ${stored}`
+        : `stores ${stored}${source === null ? ' automatically' : ''}`
+    return { kind: 'call', weight: 0, text, label: label(`stores ${offset}`), about: [] }
+  },
+  'service-commits-stored': ({ groupId }) => ({
+    kind: 'call',
+    weight: 0,
+    text: `asks its client to commit the stored offsets of group ${shown(groupId)}`,
+    label: 'commits stored',
+    about: [],
+  }),
+  'service-delivery-failed': ({ record, error, isReported, ...place }) => {
+    const target = place.partition < 0 ? place.topic : partitionNameOf(place)
+    const failure = `the delivery of \`${shownWithin(record, LONGEST_LINE)}\` to ${shown(target)} has failed (${error})`
+    return {
+      kind: 'failed',
+      weight: 2,
+      text: isReported ? `is told that ${failure}` : `has asked for no reports, and is not told that ${failure}`,
+      label: 'delivery fails',
+      about: [target],
+    }
+  },
   'service-disconnects': ({ groupId }) => ({
     kind: 'call',
     weight: 1,

@@ -16,7 +16,7 @@ import type { StartOptions } from '../definition/programs.ts'
 import type { UnsupportedVersion } from '../../kafka/wire/unsupported-version.ts'
 import type { RunCoverage } from './coverage/run-coverage.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
-import type { FetchControl } from '../../simulator/api/observations/service.ts'
+import type { DeliveryFailure, FetchControl, OffsetStore } from '../../simulator/api/observations/service.ts'
 import type { ConsumerCall } from '../record/account.ts'
 import type { CrashCause } from '../../../workloads/user/operations/note-crash.ts'
 
@@ -152,6 +152,23 @@ export interface Delays {
   gaveUp(waitedUs: Micros): void
 }
 
+export interface QueuedRecord {
+  readonly topic: string
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
+  readonly headers: readonly { readonly key: string; readonly value: Uint8Array }[]
+}
+
+/** Is told what librdkafka does that neither the wire nor a checker sees. Only a trace needs that. */
+export interface ClientTracer {
+  usesApi(name: string, version: string): void
+  retriesSend(): void
+  /** Returns the function to call if the delivery fails. */
+  queues(record: QueuedRecord): (failure: DeliveryFailure) => void
+  stores(store: OffsetStore, line: CodeLine | undefined): void
+  commitsStored(groupId: string): void
+}
+
 /** The trial gives each process these hooks, through which it reaches the simulation and reports what it does. */
 export interface Surroundings {
   readonly env: Env
@@ -168,6 +185,7 @@ export interface Surroundings {
   route(name: string, port: number): Address | undefined
   /** Is called when the service pauses, resumes or moves a consumer, if the runtime can see that. */
   controlsFetch?(control: FetchControl): void
+  readonly clientTracer?: ClientTracer
   /** Is called when the service disconnects a consumer, if the runtime can see that. */
   disconnects?(groupId: string): void
   /** Is called with the line that creates a consumer, subscribes it or commits, if the runtime can see that. */

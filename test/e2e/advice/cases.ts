@@ -52,6 +52,33 @@ const ERRORS = {
 } as const
 
 const NEW_GROUP_IN_NODE = both("groupId: 'shipping'", 'groupId: String(Date.now())')
+
+function withCallbacks(library: string): Library {
+  const store = 'offsetsStore([{ topic, partition, offset: offset + 1 }])'
+  const cases: readonly Case[] = [
+    {
+      ...COMMIT,
+      edits: [
+        ["'enable.auto.offset.store': false,", '', '$1,'],
+        [`consumer.${store}`, '', 'consumer.$2'],
+      ],
+    },
+    { ...START, edits: [both("'shipping'", 'String(Date.now())'), ['ofConsumer, {}', '$&', 'ofConsumer, { $1 }']] },
+    {
+      ...SEND,
+      edits: [
+        ['dr_cb: true', '', '$1'],
+        ["await once(reports, 'delivered')", "await called(producer, 'flush', 60_000)", '$&'],
+        both("'delivery-report'", '$2'),
+      ],
+    },
+    { ...ACKS, edits: [['ofProducer, {}', 'ofProducer, { acks: 1 }', 'ofProducer, { $1 }']] },
+    { ...IDEMPOTENCE, edits: [['dr_cb: true', '$&', '$&, $1']] },
+  ]
+  const imported = both('node-rdkafka', library)
+  return { program: 'rdkafka.js', library, cases: cases.map(one => ({ ...one, edits: [imported, ...one.edits] })) }
+}
+
 /** Spring has changed the suffix in 3.3. */
 const DEAD_LETTERS = ['orders.DLT', 'orders-dlt']
 const SPRING_SERVICE = {
@@ -219,6 +246,8 @@ export const LIBRARIES: Readonly<Record<ClientName, Library>> = {
       { ...IDEMPOTENCE, edits: [['producer()', '$&', 'producer({ $1 })']] },
     ],
   },
+  '@confluentinc/kafka-javascript with callbacks': withCallbacks('@confluentinc/kafka-javascript'),
+  'node-rdkafka': withCallbacks('node-rdkafka'),
   aiokafka: {
     program: 'aiokafka.py',
     library: 'aiokafka',

@@ -30,7 +30,10 @@ export const TOOLCHAINS: Readonly<Record<string, Toolchain>> = {
   '.js': {
     install(folder, library, version) {
       writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }')
-      const packages = [`${library}@${version}`, ...(library === CONFLUENT ? COMPILER_PACKAGES : [])]
+      const packages = [
+        `${library}@${version}`,
+        ...([CONFLUENT, 'node-rdkafka'].includes(library) ? COMPILER_PACKAGES : []),
+      ]
       return run(folder, 'npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', ...packages)
     },
     build: async folder => ({ entry: join(folder, 'main.js') }),

@@ -2,7 +2,7 @@
  * `npm run test:e2e -- librdkafka`: the clients that wrap librdkafka run in the simulation, where bugs are found and
  * correct programs pass, and generated programs get the same results from our add-on as from the native one.
  */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -16,9 +16,14 @@ import { campaign, expectValid, trial } from '../stores/projects.ts'
 
 const HERE = fileURLToPath(new URL('.', import.meta.url))
 const ROOT = join(HERE, '../../..')
-const PARTS = ['wallet', 'services', 'native']
+const PARTS = ['wallet', 'services', 'story', 'native']
 /** The releases that the manual names. */
 const RELEASES = ['@confluentinc/kafka-javascript@1.9.1', '@confluentinc/kafka-javascript@1.11.1', 'node-rdkafka@3.6.1']
+const PROGRAMS_AT_ONCE = 20
+const PRELOADS = {
+  native: [],
+  simulated: [join(ROOT, 'scripts/run-typescript.mjs'), join(HERE, 'real-time.ts')],
+} as const
 
 const options = new Command('check-librdkafka')
   .description("do Confluent's client and node-rdkafka behave in the simulation as they do natively?")
@@ -26,12 +31,12 @@ const options = new Command('check-librdkafka')
   .addOption(
     new Option('--parts <NAME...>', '`native` compiles the native add-on')
       .choices(PARTS)
-      .default(['wallet', 'services']),
+      .default(['wallet', 'services', 'story']),
   )
   .option('--seeds <N>', 'trials of the correct wallet', '30')
   .option('--programs <N>', 'generated programs', '200')
   .option('--seed <N>', 'seed of the generated programs', process.env['TEST_SEED'] ?? '1')
-  .option('--if-cached', 'leave out each release whose module is not built yet')
+  .option('--if-cached', 'leave out what needs a module or a native add-on that is not built yet')
   .option('--folder <DIR>', 'install the packages here, and keep them')
   .parse()
   .opts<{
@@ -76,30 +81,53 @@ async function isUnknown(cwd: string): Promise<string> {
   return reason
 }
 
-async function transcriptOf(cwd: string, name: string, preloads: readonly string[]): Promise<readonly string[]> {
-  const file = join(cwd, `${name}.txt`)
+async function tellsStory(cwd: string, client: string): Promise<string> {
+  const scenario = ['--scenario', 'refuse before Produce invoices', '--seed', '1', '--seeds', '1', '--no-shrink']
+  const { stdout } = await trial(cwd, ['run', 'careless', '--jobs', '1', ...scenario])
+  const parts = [
+    /> .* whereupon librdkafka stores offset 1 of orders-\d/,
+    /pauses orders-\d\. \(careless\.cjs:15\)/,
+    /seeks to offset 0 of orders-\d\. \(careless\.cjs:16\)/,
+    /resumes orders-\d\. \(careless\.cjs:16\)/,
+    /> .* is not told that the delivery of .* has failed .* \(careless\.cjs:12\)/,
+    new RegExp(`In ${client} .*dr_cb: true`),
+  ]
+  const missing = parts.filter(part => !part.test(stdout))
+  if (missing.length > 0) throw new Error(`the report lacks ${missing.join(' and ')}:\n${stdout}`)
+  return 'it has the store, the pause, the seek, the failed delivery, and advice for this API'
+}
+
+async function transcriptOf(cwd: string, name: keyof typeof PRELOADS, first: number): Promise<readonly string[]> {
+  const file = join(cwd, `${name}-${first}.txt`)
   rmSync(file, { force: true })
-  const imports = preloads.flatMap(path => ['--import', pathToFileURL(path).href])
-  const command = [process.execPath, ...imports, 'transcript.cjs', options.seed, options.programs, file]
+  const imports = PRELOADS[name].flatMap(path => ['--import', pathToFileURL(path).href])
+  const count = Math.min(PROGRAMS_AT_ONCE, Number(options.programs) - first)
+  const command = [process.execPath, ...imports, 'transcript.cjs', options.seed, `${first}`, `${count}`, file]
   const { stdout, stderr } = await trial(cwd, ['serve', '-q', '--port', '0', '--', ...command])
   if (!existsSync(file)) throw new Error(`the programs have failed with the ${name} add-on: ${stdout}${stderr}`)
   return readFileSync(file, 'utf8').trimEnd().split('\n')
 }
 
-async function agrees(cwd: string, client: string): Promise<string> {
-  if (!existsSync(join(cwd, 'node_modules', client, 'build/Release'))) npm(cwd, 'rebuild', client)
-  const [native, own] = await Promise.all([
-    transcriptOf(cwd, 'native', []),
-    transcriptOf(cwd, 'simulated', [
-      join(ROOT, 'scripts/run-typescript.mjs'),
-      fileURLToPath(new URL('./real-time.ts', import.meta.url)),
-    ]),
-  ])
-  const different = native.flatMap((line, index) => (line === own[index] ? [] : [`${line}\n${own[index]}`]))
-  const text = `${native.length - different.length} of ${native.length} results of ${options.programs} programs are equal`
+async function agrees(cwd: string): Promise<string> {
+  const pairs: (readonly [string, string | undefined])[] = []
+  // Each group gets a new cluster and process, since the topics and clients of earlier ones would slow it down.
+  for (let first = 0; first < Number(options.programs); first += PROGRAMS_AT_ONCE) {
+    const [native, own] = await Promise.all([transcriptOf(cwd, 'native', first), transcriptOf(cwd, 'simulated', first)])
+    pairs.push(...native.map((line, index) => [line, own[index]] as const))
+  }
+  const different = pairs.filter(([native, own]) => native !== own)
+  const text = `${pairs.length - different.length} of ${pairs.length} results of ${options.programs} programs are equal`
   if (different.length > 0)
-    throw new Error(`${text}; the first others, native and simulated:\n${different.slice(0, 3).join('\n')}`)
+    throw new Error(`${text}; the first others, native and simulated:\n${different.slice(0, 3).flat().join('\n')}`)
   return text
+}
+
+/** npm downloads or compiles the add-on, for which a machine may lack the network or the compiler. */
+async function compareWithNative(cwd: string, release: string, name: string): Promise<void> {
+  const loads = (): boolean => spawnSync(process.execPath, ['--require', name, '--eval', ''], { cwd }).status === 0
+  if (!loads() && options.ifCached) return console.log(`skipped       ${release}, native: its add-on is not built`)
+  if (!loads()) npm(cwd, 'rebuild', name)
+  await check(`${release}, native`, () => agrees(cwd))
 }
 
 async function checkRelease(release: string): Promise<void> {
@@ -120,12 +148,12 @@ async function checkRelease(release: string): Promise<void> {
     rmSync(join(cwd, 'node_modules', own), { force: true })
     symlinkSync(target, join(cwd, 'node_modules', own), 'dir')
   }
-  process.env['CLIENT'] = name
-  if (options.parts.includes('native')) await check(`${release}, native`, () => agrees(cwd, name))
+  if (options.parts.includes('native')) await compareWithNative(cwd, release, name)
   if (options.parts.includes('wallet')) {
     await check(`${release}, wallet`, () => finds(cwd, 'wallet', 'nonlinearizable'))
     await check(`${release}, fixed wallet`, () => passes(cwd, 'fixed-wallet', options.seeds))
   }
+  if (options.parts.includes('story')) await check(`${release}, story`, () => tellsStory(cwd, name))
   if (!options.parts.includes('services')) return
   await check(`${release}, commit before the write`, () => finds(cwd, 'commit-first', 'never-handled'))
   await check(`${release}, commitSync`, () => isUnknown(cwd))

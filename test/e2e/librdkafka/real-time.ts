@@ -38,7 +38,7 @@ const host: Host = {
   abort: fail,
 }
 
-const client = clientsSeenFrom(process.cwd()).find(({ name }) => name === process.env['CLIENT'])!
+const client = clientsSeenFrom(process.cwd())[0]!
 const source = {
   isConfluent: client.name === CONFLUENT,
   librdkafkaVersion: client.librdkafkaVersion,

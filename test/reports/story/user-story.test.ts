@@ -136,6 +136,64 @@ describe('the story of a service', () => {
     expect(linesOf(run).includes('  client-3 disconnects its consumer of group billing.')).toBe(isTold)
   })
 
+  describe('with librdkafka', () => {
+    const store = (offset: number, by: 'poll' | 'call', source: string | null = null): Observation => ({
+      kind: 'service-stores-offset',
+      groupId: 'billing',
+      topic: 'orders',
+      partition: 0,
+      offset,
+      by,
+      source,
+    })
+    const storesIn = (run: ServiceTrace): string[] => linesOf(run).filter(line => line.includes(' stores '))
+    const polled = (): ServiceTrace =>
+      [4, 5, 6].reduce((run, offset) => run.observe(1_000_000 + offset, A, store(offset, 'poll')), read())
+    const OF_POLL =
+      '> client-3 polls the record at offset 4, whereupon librdkafka stores offset 5 of orders-0 for the next commit.'
+
+    it('marks the store that has put the record into an automatic commit', () => {
+      expect(storesIn(polled().commit(1_100_000, A, 6, null))).toEqual([OF_POLL])
+      expect(
+        storesIn(
+          read()
+            .observe(1_010_000, A, store(5, 'call', 'a.js:7'))
+            .commit(1_100_000, A, 5, null),
+        ),
+      ).toEqual(['> client-3 stores offset 5 of orders-0 for the next commit.'])
+    })
+
+    it("has the store before the program's own commit only if that names no offsets", () => {
+      const ofStored = { kind: 'service-commits-stored', groupId: 'billing', source: 'a.js:9' } as const
+      expect(storesIn(polled().observe(1_050_000, A, ofStored).commit(1_100_000, A, 6, 'a.js:9'))).toEqual([OF_POLL])
+      expect(storesIn(polled().commit(1_100_000, A, 6, 'a.js:9'))).toEqual([])
+    })
+
+    it("has each failed delivery, also without a request, and marks that of the finding's record", () => {
+      const failed = {
+        kind: 'service-delivery-failed',
+        topic: 'bills',
+        error: 'Local: Message timed out',
+        source: 'a.js:8',
+      } as const
+      const run = read()
+        .observe(1_100_000, A, { ...failed, partition: 0, record: '1000016', isReported: true })
+        .observe(1_200_000, A, { ...failed, partition: -1, record: '1000017', isReported: false })
+      expect(linesOf(run).slice(1)).toEqual([
+        '  client-3 is told that the delivery of `1000016` to bills-0 has failed (Local: Message timed out).',
+        '> client-3 has asked for no reports, and is not told that the delivery of `1000017` to bills has failed ' +
+          '(Local: Message timed out).',
+      ])
+    })
+  })
+
+  it('tells a logged error once, without the lines of its stack and fields', () => {
+    const run = read().query(1_100_000, A, INSERT, 'INSERT 0 1')
+    for (const line of ['Error: refused', '    at createError (error.js:4:1) {', "  name: 'KafkaJSError',", '}'])
+      run.observe(1_200_000, A, { kind: 'service-wrote', line })
+    expect(linesOf(run).filter(line => line.includes('logs'))).toEqual(['  client-3 logs: Error: refused.'])
+  })
+
   it('marks the rebalance between two reads of the record', () => {
     const partitions = [{ topic: 'orders', partition: 0 }]
     const assigned = {

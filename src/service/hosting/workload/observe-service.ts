@@ -11,7 +11,8 @@ import { ObservedStatements } from '../../databases/observed-statements.ts'
 import type { EndedStatement } from '../probe.ts'
 import { noteProduced, probeSqlite } from './probed-effects.ts'
 import { noteTopics } from '../traffic/requested-topics.ts'
-import type { Address, ByteTap, CodeLine, ServiceRuntime, Surroundings } from '../runtime.ts'
+import { type Decoded, recordText } from '../../../kafka/protocol/records/record-text.ts'
+import type { Address, ByteTap, ClientTracer, CodeLine, ServiceRuntime, Surroundings } from '../runtime.ts'
 import type { ServiceWatch, WatchedConnection, WatchedProcess } from '../watch.ts'
 import { topicLookup } from '../../../../workloads/injection/topic-lookup.ts'
 import { shortened } from '../../../base/text/shortened.ts'
@@ -36,10 +37,9 @@ export function observeService(
   const surroundings = runState.feeds!
   const topicOf = topicLookup(logEnds).nameOf
   const shown = ({ path, line }: CodeLine): string => `${pathBelow(folder, path)}:${line}`
-  const line = (call?: RegExp): OfLine => {
-    const at = runtime.currentLine(call)
-    return at === undefined ? NO_LINE : { source: shown(at), ...(at.callers && { callers: at.callers.map(shown) }) }
-  }
+  const ofLine = (at: CodeLine | undefined): OfLine =>
+    at === undefined ? NO_LINE : { source: shown(at), ...(at.callers && { callers: at.callers.map(shown) }) }
+  const line = (call?: RegExp): OfLine => ofLine(runtime.currentLine(call))
   const subscriptionOf = (topic: string) => sourceLocations.get(`subscribe ${topic}`)
   const decoderOf = (topic: string) => surroundings.decoderOf(env, topic)
   const service = new ObservedService({ env, topicOf, line, subscriptionOf, decoderOf })
@@ -57,7 +57,7 @@ export function observeService(
   const watched: Partial<Surroundings> = {
     ...(isCounted && { coverage }),
     ...(watch && watching(watch, process)),
-    ...(env.isTraced && tracing(env, folder, line)),
+    ...(env.isTraced && { ...tracing(env, folder, line), clientTracer: clientTracer(env, line, ofLine, decoderOf) }),
     callsConsumer: (call, name, at) => void (at && sourceLocations.set(`${call} ${name}`, shown(at))),
     controlsFetch: control => noteControl(control, { env, runState }, line),
   }
@@ -104,6 +104,25 @@ function tracing(env: HostContext['env'], folder: string, line: () => OfLine): P
       const detail = typeof given === 'string' ? given && pathBelow(folder, given) : contentText(given)
       env.observe({ kind: 'service-used-file', use, path: pathBelow(folder, path), detail, ...line() })
     },
+  }
+}
+
+function clientTracer(
+  env: HostContext['env'],
+  line: () => OfLine,
+  ofLine: (at: CodeLine | undefined) => OfLine,
+  decoderOf: (topic: string) => Decoded,
+): ClientTracer {
+  return {
+    usesApi: (name, version) => void env.observe({ kind: 'service-names-client', name, version }),
+    retriesSend: () => void env.observe({ kind: 'service-retries-send', software: 'librdkafka' }),
+    queues({ topic, key, value, headers }) {
+      // The program may change its buffers before the report comes.
+      const queued = { topic, record: recordText(key, value, decoderOf(topic), headers), ...line() }
+      return failure => void env.observe({ kind: 'service-delivery-failed', ...queued, ...failure })
+    },
+    stores: (store, at) => void env.observe({ kind: 'service-stores-offset', ...store, ...ofLine(at) }),
+    commitsStored: groupId => void env.observe({ kind: 'service-commits-stored', groupId, ...line() }),
   }
 }
 

@@ -21,6 +21,25 @@ export type FetchControl = { readonly groupId: string; readonly topic: string } 
   | { readonly call: 'pause' | 'resume'; readonly partitions: readonly number[] | null }
 )
 
+/** librdkafka stores an offset in memory, and a commit without offsets of its own sends the stored ones. */
+export interface OffsetStore {
+  readonly groupId: string
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** A poll stores the offset when it returns the record, unless `enable.auto.offset.store` is false. */
+  readonly by: 'poll' | 'call'
+}
+
+/** librdkafka has given up a record. A broker may have stored it all the same. */
+export interface DeliveryFailure {
+  /** Is -1 if the record has not got a partition yet. */
+  readonly partition: number
+  readonly error: string
+  /** Whether the producer has asked for delivery reports. */
+  readonly isReported: boolean
+}
+
 export type FileAccess = 'reads' | 'writes' | 'appends to' | 'renames' | 'removes'
 
 const MAX_UNCUT = 32_000
@@ -48,12 +67,17 @@ export type ServiceObservation =
     })
   /** A fetch has brought records of this `topic-partition`. Also made without a trace. */
   | { readonly kind: 'service-got-records'; readonly partition: string; readonly lastOffset: number }
-  /** The first ApiVersions request of a process that names the software of its client. */
+  /** The first ApiVersions request of a process names its client, or it uses an API that the wire does not show. */
   | { readonly kind: 'service-names-client'; readonly name: string; readonly version: string }
   /** It begins to fetch this `topic-partition` at its end, and has never asked for the committed offset. */
   | { readonly kind: 'service-begins-at-end'; readonly partition: string; readonly offset: number }
-  /** It pauses, resumes or moves its consumer. Only kafkajs in the simulation shows that. */
+  /** It pauses, resumes or moves its consumer. Only kafkajs and librdkafka in the simulation show that. */
   | (OfLine & FetchControl & { readonly kind: 'service-controls-fetch' })
+  /** Only librdkafka in the simulation shows these three. */
+  | (OfLine & OffsetStore & { readonly kind: 'service-stores-offset' })
+  | (OfLine & { readonly kind: 'service-commits-stored'; readonly groupId: string })
+  | (OfLine &
+      DeliveryFailure & { readonly kind: 'service-delivery-failed'; readonly topic: string; readonly record: string })
   /** Its own code disconnects a consumer. Only kafkajs in the simulation shows that. */
   | (OfLine & { readonly kind: 'service-disconnects'; readonly groupId: string })
   /** It sends a JoinGroup. */

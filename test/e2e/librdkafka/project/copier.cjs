@@ -1,9 +1,11 @@
-/** Writes an invoice for each order in flowing mode, with `CLIENT`. `STYLE` says when and how it commits. */
-const { KafkaConsumer, Producer } = require(process.env.CLIENT)
+/** Writes an invoice for each order in flowing mode, with the installed client. `STYLE` says when and how it commits. */
+const CLIENT = require('./client.cjs')
+
+const { KafkaConsumer, Producer } = require(CLIENT)
 
 const { KAFKA_BROKERS, STYLE, SETTINGS = '{}' } = process.env
 const common = { 'bootstrap.servers': KAFKA_BROKERS, ...JSON.parse(SETTINGS) }
-if (common['sasl.mechanisms'] === 'OAUTHBEARER' && process.env.CLIENT !== 'node-rdkafka')
+if (common['sasl.mechanisms'] === 'OAUTHBEARER' && CLIENT !== 'node-rdkafka')
   common.oauthbearer_token_refresh_cb = async () => ({ tokenValue: 'a', lifetime: Date.now() + 1e6, principal: 'b' })
 const producer = new Producer({ ...common, dr_cb: true, 'enable.idempotence': true, 'compression.codec': 'zstd' })
 const consumer = new KafkaConsumer(
@@ -21,7 +23,7 @@ producer.on('delivery-report', (error, { opaque: order }) => {
   if (STYLE === 'blocking') consumer.commitMessageSync(order)
 })
 
-if (common['sasl.mechanisms'] === 'OAUTHBEARER' && process.env.CLIENT === 'node-rdkafka')
+if (common['sasl.mechanisms'] === 'OAUTHBEARER' && CLIENT === 'node-rdkafka')
   for (const client of [producer, consumer]) client.setOauthBearerToken('a')
 
 producer.connect({}, error => {

@@ -1,302 +1,36 @@
 /**
- * `node transcript.cjs SEED COUNT FILE`: runs generated programs with the callback API of the package `CLIENT`, under
- * `trial serve`, and writes what each call has returned. Each program makes calls on a healthy cluster, then while all
- * brokers are down, and then shuts down. No result depends on timing, so both add-ons must give the same file.
+ * `node transcript.cjs SEED FIRST COUNT FILE`: runs generated programs with the installed client, under `trial serve`,
+ * and writes what each call has returned. Each program makes calls on a healthy cluster, then while all brokers are
+ * down, and then shuts down. No result depends on timing, so both add-ons must give the same file.
  */
 const { writeFileSync } = require('node:fs')
+const { sleep } = require('./program.cjs')
 
-const Kafka = require(process.env.CLIENT)
+const CallbackProgram = require('./callback-program.cjs')
 
-const IS_CONFLUENT = process.env.CLIENT !== 'node-rdkafka'
-const AT_ONCE = 20
-const PATIENT_MS = 60_000
-const BRIEF_MS = 300
-const TIMESTAMP = Date.UTC(2026, 0, 1)
-const SERVERS = { 'bootstrap.servers': process.env.KAFKA_BOOTSTRAP_SERVERS, 'reconnect.backoff.max.ms': 200 }
-const LOGINS = [
-  {},
-  { 'security.protocol': 'sasl_plaintext', 'sasl.mechanisms': 'PLAIN', 'sasl.username': 'a', 'sasl.password': 'b' },
-]
+const CLIENT = require('./client.cjs')
 
-const sleep = ms => new Promise(resolve => setTimeout(resolve, ms))
+const PromiseProgram = CLIENT === 'node-rdkafka' ? undefined : require('./promise-program.cjs')
+
 const control = (path, method = 'POST') => fetch(process.env.KAFKA_TRIAL_CONTROL + path, { method })
-const shown = ({ code, message, isFatal, isRetriable, isTxnRequiresAbort }) => ({
-  error: [code, message, isFatal, isRetriable, isTxnRequiresAbort],
-})
-const called = (client, method, ...given) =>
-  new Promise(resolve => client[method](...given, (error, result) => resolve(error ? shown(error) : (result ?? 'ok'))))
-const succeeded = async outcome => ((await outcome).error ? outcome : 'ok')
 
-async function until(holds) {
-  for (const end = Date.now() + PATIENT_MS; !(await holds()); await sleep(20))
-    if (Date.now() > end) throw new Error('has waited in vain')
-}
-
-/** These fields name brokers, members and epochs, which the cluster chooses. */
-const VARYING =
-  /^(?:leader|leaderEpoch|replicas|isrs?|coordinator|topicId|memberId|clientHost|orig_broker_\w+|brokers)$/
-
-function withoutVarying(key, value) {
-  if (VARYING.test(key)) return typeof value
-  if (value instanceof Error) return shown(value)
-  return value?.type === 'Buffer' ? `0x${Buffer.from(value).toString('hex')}` : value
-}
-
-class Program {
-  lines = []
-  reports = []
-  rebalances = []
-  commits = []
-  written = 0
-
-  constructor(seed, index) {
-    this.state = seed * 1_000 + index
-    this.topic = `t${index}`
-    this.at = { topic: this.topic, partition: 0 }
-    this.isTransactional = this.below(3) === 0
-  }
-
-  below(count) {
-    this.state = (Math.imul(this.state ^ (this.state >>> 15), 0x2c1b3c6d) + 0x9e3779b9) >>> 0
-    return (this.state >>> 8) % count
-  }
-
-  pick(...choices) {
-    return choices[this.below(choices.length)]
-  }
-
-  async record(name, call) {
-    const result = await (async () => call())().catch(shown)
-    this.lines.push(`${this.topic} ${name} ${JSON.stringify(result, withoutVarying)}`)
-  }
-
-  async recordSome(count, calls) {
-    for (let done = 0; done < count; done++) {
-      const name = this.pick(...Object.keys(calls))
-      await this.record(name, calls[name])
-    }
-  }
-
-  async start() {
-    const { topic } = this
-    const common = { ...SERVERS, ...this.pick(...LOGINS) }
-    this.admin = Kafka.AdminClient.create({ ...common })
-    const created = { topic, num_partitions: 1, replication_factor: 3, config: { 'retention.ms': '-1' } }
-    await this.record('createTopic', () => called(this.admin, 'createTopic', created, PATIENT_MS))
-    this.producer = new Kafka.Producer({
-      ...common,
-      ...(this.isTransactional ? { 'transactional.id': topic } : { 'enable.idempotence': true }),
-      [this.pick('dr_cb', 'dr_msg_cb')]: true,
-      'message.max.bytes': 2_000,
-      'compression.codec': this.pick('none', 'gzip', 'snappy', 'lz4', 'zstd'),
-    })
-    this.consumer = new Kafka.KafkaConsumer(
-      {
-        ...common,
-        ...this.pick({}, { 'partition.assignment.strategy': 'cooperative-sticky' }, { 'group.protocol': 'consumer' }),
-        'group.id': topic,
-        'enable.auto.commit': false,
-        'enable.auto.offset.store': this.pick(true, false),
-        'fetch.wait.max.ms': 200,
-        rebalance_cb: true,
-        offset_commit_cb: true,
-      },
-      { 'auto.offset.reset': 'earliest' },
-    )
-    this.producer.on('delivery-report', (error, report) => this.reports.push([error && shown(error), report]))
-    this.consumer.on('rebalance', ({ code }, partitions) => this.rebalances.push([code, partitions]))
-    this.consumer.on('offset.commit', (error, offsets) => this.commits.push([error && shown(error), offsets]))
-    this.consumer.setDefaultConsumeTimeout(100)
-    await Promise.all([this.producer, this.consumer].map(client => called(client, 'connect', { topic })))
-    if (this.isTransactional) await this.record('init', () => called(this.producer, 'initTransactions', PATIENT_MS))
-    await this.record('write', () => this.write('commitTransaction'))
-    this.consumer.subscribe([topic])
-    await this.record('drain', () => this.drain())
-  }
-
-  async write(ending = this.pick('commitTransaction', 'abortTransaction'), last = undefined) {
-    const { producer } = this
-    if (this.isTransactional) await called(producer, 'beginTransaction')
-    const count = 1 + this.below(3)
-    for (let left = count; left > 0; left--) {
-      const value = this.pick(null, Buffer.alloc(0), Buffer.from('v'.repeat(this.below(200))))
-      const key = left === 1 && last !== undefined ? last : this.pick(null, 'k', 7, 'a\0b', Buffer.from([0, 255]))
-      const headers = this.pick(undefined, [], [{ h: 'é' }, { h: Buffer.from([1, 0, 2]) }])
-      producer.produce(
-        this.topic,
-        this.pick(0, null),
-        value,
-        key,
-        TIMESTAMP + this.written++,
-        this.pick(undefined, left),
-        headers,
-      )
-    }
-    const flushed = await called(producer, 'flush', PATIENT_MS)
-    await until(() => this.reports.length === count)
-    return [flushed, this.isTransactional && (await called(producer, ending, PATIENT_MS)), this.reports.splice(0)]
-  }
-
-  /** Reads up to a record that it writes itself, so it need not guess when nothing more will come. */
-  async drain(take = () => called(this.consumer, 'consume', 100)) {
-    const last = `last ${this.written}`
-    const records = []
-    await this.write('commitTransaction', last)
-    await until(async () => {
-      records.push(...[await take()].flat().filter(one => one.error === undefined))
-      return String(records.at(-1)?.key) === last
-    })
-    return records
-  }
-
-  async commit(offsets) {
-    this.consumer.commit(offsets)
-    await until(async () => (await called(this.consumer, 'consume', 1), this.commits.length > 0))
-    return [this.commits.splice(0), await called(this.consumer, 'committed', [this.at], PATIENT_MS)]
-  }
-
-  async sendOffsets() {
-    const { producer, consumer, at } = this
-    const begun = await called(producer, 'beginTransaction')
-    const sent = await called(producer, 'sendOffsetsToTransaction', [{ ...at, offset: 1 }], consumer, PATIENT_MS)
-    const ended = await called(producer, 'commitTransaction', PATIENT_MS)
-    return [begun, sent, ended, await called(consumer, 'committed', [at], PATIENT_MS)]
-  }
-
-  whileHealthy() {
-    const { producer, consumer, admin, topic, at } = this
-    const position = () => ({ ...at, offset: this.pick(0, 1, '1'), ...this.pick({}, { metadata: 'm' }) })
-    const options = { timeout: PATIENT_MS }
-    return this.recordSome(10, {
-      write: async () => [await this.write(), await this.drain()],
-      tooLarge: () => producer.produce(topic, 0, Buffer.alloc(3_000)),
-      badRecord: () => producer.produce(topic, ...this.pick([0, 'text'], [0, null, null, 'now'], [9, null])),
-      commitWithoutBegin: () => called(producer, 'commitTransaction', PATIENT_MS),
-      sendOffsets: () => this.sendOffsets(),
-      store: () => consumer.offsetsStore([this.pick(position(), { topic: 'other', partition: 0, offset: 1 })]),
-      commit: () => this.commit(this.pick(undefined, position(), [position()])),
-      seek: async () => [
-        await called(consumer, 'seek', { ...at, offset: this.pick(0, 1, -2) }, PATIENT_MS),
-        await this.drain(),
-      ],
-      seekUnassigned: () => called(consumer, 'seek', { topic, partition: 5, offset: 0 }, PATIENT_MS),
-      pause: async () => [
-        consumer.pause([at]),
-        await this.write(),
-        await called(consumer, 'consume', 9),
-        consumer.resume([at]),
-        await this.drain(),
-      ],
-      state: () => [consumer.assignments(), consumer.subscription(), consumer.rebalanceProtocol()],
-      byTime: () => called(consumer, 'offsetsForTimes', [{ ...at, offset: TIMESTAMP + this.below(2) }], PATIENT_MS),
-      metadata: async () => (await called(producer, 'getMetadata', options)).topics.find(({ name }) => name === topic),
-      badSetting: () => void new Kafka.Producer(this.pick({ nothing: 1 }, { acks: 'x' }, { 'ssl.nothing': 1 })),
-      noGroup: () => called(new Kafka.KafkaConsumer({ ...SERVERS }), 'connect', {}),
-      createAgain: () =>
-        called(admin, 'createTopic', { topic, num_partitions: this.pick(1, -5), replication_factor: 1 }, PATIENT_MS),
-      deleteAbsent: () => called(admin, 'deleteTopic', 'absent', PATIENT_MS),
-      fewerPartitions: () => called(admin, 'createPartitions', topic, 1, PATIENT_MS),
-      ...(IS_CONFLUENT && {
-        commitCb: async () => [
-          await called(consumer, 'commitCb', [position()]),
-          await until(async () => (await called(consumer, 'consume', 1), this.commits.length > 0)),
-          this.commits.splice(0),
-        ],
-        listGroups: async () => (await called(admin, 'listGroups', options)).groups.find(one => one.groupId === topic),
-        describeGroups: () => called(admin, 'describeGroups', [topic], options),
-        deleteGroups: () => called(admin, 'deleteGroups', [topic], options),
-        groupOffsets: () => called(admin, 'listConsumerGroupOffsets', [{ groupId: topic, partitions: [at] }], options),
-        describeTopics: () => called(admin, 'describeTopics', [this.pick(topic, 'absent')], options),
-        listOffsets: () => called(admin, 'listOffsets', [{ ...at, offset: Kafka.OffsetSpec.EARLIEST }], options),
-        deleteRecords: () => called(admin, 'deleteRecords', [{ ...at, offset: this.pick(0, 9_999) }], options),
-      }),
-    })
-  }
-
-  /** Only the codes are compared, since a message may tell how long a request has waited. */
-  async whileDown() {
-    const { producer, consumer, admin, topic, at } = this
-    const fails = async outcome => (await outcome).error !== undefined
-    await this.recordSome(3, {
-      metadataWhileDown: () => fails(called(consumer, 'getMetadata', { timeout: BRIEF_MS })),
-      committedWhileDown: () => fails(called(consumer, 'committed', [at], BRIEF_MS)),
-      endsWhileDown: () => fails(called(producer, 'queryWatermarkOffsets', topic, 0, BRIEF_MS)),
-      deleteWhileDown: () => called(admin, 'deleteTopic', 'absent', BRIEF_MS),
-      connectWhileDown: () => called(new Kafka.Producer({ ...SERVERS }), 'connect', { timeout: BRIEF_MS }),
-      consumeWhileDown: () => called(consumer, 'consume', 1),
-    })
-    await this.record('expiry', async () => {
-      const { hasty } = this
-      const reports = []
-      hasty.on('delivery-report', (error, report) => reports.push([error && shown(error), report]))
-      hasty.produce(topic, 0, Buffer.from('lost'), null, TIMESTAMP)
-      const flushed = [await called(hasty, 'flush', 10), await called(hasty, 'flush', PATIENT_MS)]
-      await until(() => reports.length > 0)
-      return [flushed, reports, await succeeded(called(hasty, 'disconnect'))]
-    })
-  }
-
-  async connectHasty() {
-    this.hasty = new Kafka.Producer({ ...SERVERS, dr_cb: true }, { 'message.timeout.ms': 1_000 })
-    await called(this.hasty, 'connect', { topic: this.topic })
-  }
-
-  /** A new member reads in flowing mode, and tries to commit while it gives up its partition. */
-  async shutDown() {
-    const { topic, at } = this
-    const consumer = new Kafka.KafkaConsumer(
-      { ...SERVERS, 'group.id': `${topic}-flowing`, 'enable.auto.commit': this.pick(true, false), rebalance_cb: true },
-      { 'auto.offset.reset': 'earliest' },
-    )
-    const arrived = []
-    const events = []
-    consumer.on('data', record => arrived.push(record))
-    consumer.on('rebalance', ({ code }) => {
-      try {
-        events.push(
-          code,
-          code === Kafka.CODES.ERRORS.ERR__REVOKE_PARTITIONS && consumer.commit({ ...at, offset: 1 }) && 'ok',
-        )
-      } catch (error) {
-        events.push(code, shown(error))
-      }
-    })
-    await called(consumer, 'connect', { topic })
-    // A disconnect of the native add-on blocks all programs for these times.
-    consumer.setDefaultConsumeTimeout(50)
-    consumer.setDefaultConsumeLoopTimeoutDelay(10)
-    consumer.subscribe([topic]).consume()
-    await this.record('flowing', () => this.drain(() => arrived.splice(0)))
-    await this.record('disconnect', async () => [await succeeded(called(consumer, 'disconnect')), events])
-    await this.record('afterDisconnect', () => consumer.commit())
-    await this.record('disconnectProducer', () => succeeded(called(this.producer, 'disconnect')))
-    await this.record('produceAfterDisconnect', () => this.producer.produce(topic, 0, null))
-  }
-}
-
-async function main(seed, count, file) {
-  const lines = []
-  for (let first = 0; first < count; first += AT_ONCE) {
-    const programs = Array.from({ length: Math.min(AT_ONCE, count - first) }, (_, at) => new Program(seed, first + at))
-    const all = step => Promise.all(programs.map(step))
-    await all(one => one.start())
-    await all(one => one.whileHealthy())
-    await all(one => one.record('rebalances', () => one.rebalances))
-    await all(one => one.connectHasty())
-    for (const id of [1, 2, 3]) await control(`/faults/crash?target=broker-${id}`)
-    await sleep(1_000)
-    await all(one => one.whileDown())
-    await control('/heal')
-    await control('/healthy?within=120', 'GET')
-    await all(one => one.shutDown())
-    // Whether a consumer can leave after the outage depends on timing, and its threads must not disturb later programs.
-    await all(({ consumer }) => Promise.race([called(consumer, 'disconnect'), sleep(2_000)]))
-    for (const { admin } of programs) admin.disconnect()
-    lines.push(...programs.flatMap(one => one.lines))
-  }
-  writeFileSync(file, `${lines.join('\n')}\n`)
-  // A thread of the native add-on that hangs would keep the process from exiting.
+async function main(seed, first, count, file) {
+  const indices = Array.from({ length: count }, (_, at) => first + at)
+  const programs = indices.map(index => new ((index % 2 === 1 && PromiseProgram) || CallbackProgram)(seed, index))
+  const all = step => Promise.all(programs.map(step))
+  await all(one => one.start())
+  await all(one => one.whileHealthy())
+  await all(one => one.record('rebalances', () => one.rebalances))
+  await all(one => one.connectHasty())
+  for (const id of [1, 2, 3]) await control(`/faults/crash?target=broker-${id}`)
+  await sleep(1_000)
+  await all(one => one.whileDown())
+  await control('/heal')
+  await control('/healthy?within=120', 'GET')
+  await all(one => one.shutDown())
+  writeFileSync(file, `${programs.flatMap(one => one.lines).join('\n')}\n`)
+  // Whether a consumer can leave after the outage depends on timing, and one that hangs would keep the process alive.
   process.kill(process.pid, 'SIGKILL')
 }
 
-void main(Number(process.argv[2]), Number(process.argv[3]), process.argv[4])
+void main(...process.argv.slice(2, 5).map(Number), process.argv[5])

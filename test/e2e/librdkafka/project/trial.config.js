@@ -1,28 +1,28 @@
-/** The programs of the check `librdkafka`, for the client that `CLIENT` names. */
+/** The programs of the check `librdkafka`. */
 import * as fc from 'fast-check'
 import { defineConfig, defineService } from 'kafka-trial'
 
-const { CLIENT } = process.env
 const add = fc.integer({ min: 1, max: 100 }).map(value => ({ f: 'add', value }))
 
 const wallet = (name, env) =>
   defineService({
     name,
     entry: './wallet.cjs',
-    env: { CLIENT, ...env },
+    env,
     writes: [{ name: 'deposits', partitions: 1 }],
     generator: fc.oneof(fc.constant({ f: 'read' }), add),
     finalOperations: [{ f: 'read' }],
     checkers: [{ name: 'linearizable', model: 'counter' }],
   })
 
-const copier = (name, env) =>
+const copier = (name, env, more) =>
   defineService({
     name,
     entry: './copier.cjs',
-    env: { CLIENT, ...env },
+    env,
     feeds: [{ name: 'orders', value: id => ({ orderId: id }) }],
     sinks: { 'topic invoices': { allowed: ['handled-twice'] } },
+    ...more,
   })
 
 const login = (mechanism, more) => ({
@@ -35,6 +35,7 @@ export default defineConfig({
     wallet('wallet'),
     wallet('fixed-wallet', { FIXED: '1' }),
     copier('commit-first', { STYLE: 'commit-first' }),
+    copier('careless', {}, { entry: './careless.cjs', records: [1, 1], instances: 1 }),
     copier('blocking', { STYLE: 'blocking' }),
     copier(
       'scram',

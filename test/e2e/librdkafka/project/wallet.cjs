@@ -6,7 +6,9 @@ const { randomUUID } = require('node:crypto')
 const { EventEmitter, once } = require('node:events')
 const { promisify } = require('node:util')
 
-const { KafkaConsumer, Producer } = require(process.env.CLIENT)
+const CLIENT = require('./client.cjs')
+
+const { KafkaConsumer, Producer } = require(CLIENT)
 
 const isFixed = process.env.FIXED !== undefined
 

@@ -3,13 +3,14 @@
  * JavaScript runs as installed, over their own librdkafka, which is compiled to WebAssembly.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { withSlashes } from '../../../../base/files/native-path.ts'
 import { reasonOf } from '../../../../base/files/write-file.ts'
 import type { StartOptions } from '../../../definition/programs.ts'
 import type { Parts } from '../builtins/parts.ts'
 import type { Incarnation } from '../incarnation.ts'
 import { PROJECT } from '../mounts.ts'
+import { callsOf } from '../stacks.ts'
 import { lineOnStack } from '../user-lines.ts'
 import { addOnOf } from './add-on/add-on.ts'
 import { AS_COMMAND, type Host } from './machine/host.ts'
@@ -34,7 +35,7 @@ export function librdkafkaBindings(incarnation: Incarnation, parts: ProcessParts
   const client = id === 'bindings' && basename(from) === 'librdkafka.js' ? clientAt(dirname(from)) : undefined
   if (client === undefined) return undefined
   if (!methods.has(client)) methods.set(client, client.methods())
-  const host = hostOf(incarnation, parts)
+  const host = { ...hostOf(incarnation, parts), tracer: tracerOf(incarnation, client) }
   const source = {
     isConfluent: client.name === CONFLUENT,
     librdkafkaVersion: client.librdkafkaVersion,
@@ -82,6 +83,24 @@ function refuse(incarnation: Incarnation, sentence: string): never {
   throw Object.assign(new Error(sentence), { code: 'ERR_NOT_SIMULATED' })
 }
 
+function tracerOf({ surroundings: { clientTracer } }: Incarnation, client: WrappingClient): Host['tracer'] {
+  if (clientTracer === undefined) return undefined
+  const ofKafkaJs = join(client.folder, 'lib', 'kafkajs')
+  let isNamed = false
+  // On the wire, node-rdkafka is librdkafka, and both APIs of Confluent's client have one name.
+  function createsClient(): void {
+    if (isNamed || callsOf(createsClient).some(call => call.getFileName()?.startsWith(ofKafkaJs))) return
+    isNamed = true
+    clientTracer!.usesApi(client.name === CONFLUENT ? `${CONFLUENT} with callbacks` : client.name, client.version)
+  }
+  return {
+    ...clientTracer,
+    createsClient,
+    // The KafkaJS-style API stores by itself when a handler has returned, so only a line on the stack counts.
+    stores: store => clientTracer.stores(store, store.by === 'call' ? lineOnStack() : undefined),
+  }
+}
+
 function hostOf(incarnation: Incarnation, { net, process, environment }: ProcessParts): Host {
   const { env, surroundings } = incarnation
   return {
@@ -89,7 +108,6 @@ function hostOf(incarnation: Incarnation, { net, process, environment }: Process
       createsConsumer: groupId => surroundings.callsConsumer?.('create', groupId, lineOnStack()),
       commits: groupId => surroundings.callsConsumer?.('commit', groupId, lineOnStack()),
       controlsFetch: control => surroundings.controlsFetch?.(control),
-      retriesSend: () => void (env.isTraced && env.observe({ kind: 'service-retries-send', software: 'librdkafka' })),
     },
     poolSize: Number.parseInt(environment['UV_THREADPOOL_SIZE'] ?? String(POOL_SIZE)) || 1,
     // librdkafka reads its clock far more often than the simulator allows at one instant. threads.c ends its loops.

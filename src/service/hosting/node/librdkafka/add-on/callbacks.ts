@@ -34,20 +34,22 @@ export function callbacksOf(library: () => Library) {
     },
     needsToken: (_: number, config: number, id: number): void =>
       eventsOf(id).emit('oauthbearer_token_refresh_cb', text(config)),
-    retries: (): void => library().host.observer?.retriesSend(),
+    retries: (): void => library().host.tracer?.retriesSend(),
     filled: (_: number, id: number): void => eventsOf(id).emit('queue_non_empty_cb'),
   }
 }
 
 function reportDelivery(library: Library, events: Events, message: number): void {
-  const opaque = events.opaques.get(opaqueOf(library, message))
-  events.opaques.delete(opaqueOf(library, message))
+  const { opaque, onFailure } = events.pending.get(opaqueOf(library, message)) ?? {}
+  events.pending.delete(opaqueOf(library, message))
   const listeners = events.listenersOf('delivery_cb')
-  if (listeners.length === 0) return
   const code = errorCodeOf(library, message)
   const { topic, partition, offset } = placeOf(library, message)
+  const failure = code === 0 ? undefined : errorText(library, code)
+  if (failure !== undefined) onFailure?.({ partition, error: failure, isReported: listeners.length > 0 })
+  if (listeners.length === 0) return
   const { key, value, size, timestamp } = contentOf(library, message)
-  const error = code === 0 ? null : library.isConfluent ? code : new Error(errorText(library, code))
+  const error = code === 0 ? null : library.isConfluent ? code : new Error(failure)
   events.report(error, {
     topic,
     partition,

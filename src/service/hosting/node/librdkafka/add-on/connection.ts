@@ -31,6 +31,8 @@ export class Connection {
   isClosing = false
   /** A token that node-rdkafka has got before the connection. */
   firstToken: string | undefined = undefined
+  /** The consumer's group, if each poll stores the offset of its record. */
+  groupOfPolls: string | undefined = undefined
   private readonly role: Role
   private readonly conf: number
   private pollsInBackground = false
@@ -46,6 +48,7 @@ export class Connection {
     const conf = this.now('new', newConf(library, entriesOf(settings), ofTopics))
     if (typeof conf === 'string') throw new Error(conf)
     this.conf = conf
+    if (role !== 'admin') library.host.tracer?.createsClient()
   }
 
   get isConnected(): boolean {
@@ -90,8 +93,9 @@ export class Connection {
     if (this.isConnected) return undefined
     const { library, events, role } = this
     const { rd, glue, memory, threads, isConfluent } = library
-    if (role === 'consumer' && (yield* settingOf(library, this.conf, 'group.id')) === '')
-      return errorOf(library, ERR.STATE, '"group.id" must be configured')
+    const groupId = yield* settingOf(library, this.conf, 'group.id')
+    if (role === 'consumer' && groupId === '') return errorOf(library, ERR.STATE, '"group.id" must be configured')
+    if ((yield* settingOf(library, this.conf, 'enable.auto.offset.store')) === 'true') this.groupOfPolls = groupId
     events.causes.commitsByItself = (yield* settingOf(library, this.conf, 'enable.auto.commit')) === 'true'
     const conf = yield* call(rd.conf_dup, this.conf)
     const callbacks = (['rebalance_cb', 'offset_commit_cb', 'oauthbearer_token_refresh_cb'] as const).map(name =>

@@ -257,13 +257,23 @@ export class KafkaConsumer extends Client {
     check(this.#connection.isConnected, DISCONNECTED)
     this.#connection.events.causes.noteCommit(this.#library.host.context(), isObject(offsets))
     this.#library.host.observer?.commits(this.#groupId)
-    if (offsets === null || offsets === undefined) return undefined
+    if (offsets === null || offsets === undefined) return void this.#library.host.tracer?.commitsStored(this.#groupId)
     check(isObject(offsets), 'First parameter must be an object or an array')
     return positionsOf(this.#library, [offsets].flat())
   }
 
   #store(positions: readonly Partition[]): number {
-    return this.#isSubscribed ? this.#withList('offsetsStore', this.#library.rd.offsets_store, positions) : ERR.STATE
+    if (!this.#isSubscribed) return ERR.STATE
+    const library = this.#library
+    const groupId = this.#groupId
+    function* store(handle: number, list: number): Work<number> {
+      const code = yield* call(library.rd.offsets_store, handle, list)
+      // The call succeeds if it could store any of the offsets.
+      for (const { topic, partition, offset, code: ofPartition } of code === 0 ? readList(library, list) : [])
+        if (ofPartition === 0) library.host.tracer?.stores({ groupId, topic, partition, offset, by: 'call' })
+      return code
+    }
+    return this.#connection.codeOf('offsetsStore', handle => withList(library, positions, list => store(handle, list)))
   }
 
   /** Returns the error code of a function that takes the handle and a list. */

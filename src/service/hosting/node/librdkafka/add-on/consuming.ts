@@ -22,10 +22,17 @@ function* poll(connection: Connection, timeoutMs: number): Work<Polled> {
     const message = yield* call(library.rd.consumer_poll, connection.handle, timeoutMs)
     if (message === 0) return { kind: 'timeout' }
     const polled = polledOf(connection, message)
+    if (polled.kind === 'record') traceStore(connection, message)
     yield* call(library.rd.message_destroy, message)
     return polled
   }
   return connection.isConnected ? yield* lock.reading(take()) : disconnected()
+}
+
+function traceStore({ library, groupOfPolls: groupId }: Connection, message: number): void {
+  if (groupId === undefined || library.host.tracer === undefined) return
+  const { topic, partition, offset } = placeOf(library, message)
+  library.host.tracer.stores({ groupId, topic, partition, offset: offset + 1, by: 'poll' })
 }
 
 function polledOf({ library }: Connection, message: number): Polled {

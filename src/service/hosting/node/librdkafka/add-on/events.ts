@@ -1,4 +1,5 @@
 /** Passes what librdkafka reports on its threads to the callbacks that the client's JavaScript has configured. */
+import type { DeliveryFailure } from '../../../../../simulator/api/observations/service.ts'
 import type { Host } from '../machine/host.ts'
 import { RequestCauses } from './request-causes.ts'
 
@@ -12,14 +13,20 @@ export type EventName =
   | 'queue_non_empty_cb'
   | 'oauthbearer_token_refresh_cb'
 
+interface PendingRecord {
+  /** The value that `produce` has got for the delivery report. */
+  readonly opaque: unknown
+  readonly onFailure: ((failure: DeliveryFailure) => void) | undefined
+}
+
 /** The add-ons pass on at most this many delivery reports in one turn of the event loop. */
 const REPORTS_PER_TURN = 100
 
 export class Events {
   /** The name that librdkafka has given to the client. */
   name = ''
-  /** By their numbers, the values that `produce` has got for the delivery reports. */
-  readonly opaques = new Map<number, unknown>()
+  /** By their numbers, the records that have no delivery report yet. */
+  readonly pending = new Map<number, PendingRecord>()
   readonly causes = new RequestCauses()
   private readonly host: Host
   private readonly callbacks = new Map<string, readonly Callback[]>()

@@ -1,5 +1,6 @@
 /** Implements the class `Producer` of the add-ons. */
 import { ApiKey } from '../../../../../kafka/protocol/api-keys.ts'
+import type { QueuedRecord } from '../../../runtime.ts'
 import { call, type Work } from '../machine/threads.ts'
 import { Client, connect, CONNECTION, disconnect } from './client.ts'
 import { Connection, type Outcome } from './connection.ts'
@@ -8,13 +9,9 @@ import type { Callback } from './events.ts'
 import type { Library } from './library.ts'
 import { NO_PARTITION, positionsOf, withList } from './partitions.ts'
 
-interface ProducerRecord {
-  readonly topic: string
+interface ProducerRecord extends QueuedRecord {
   readonly partition: number
-  readonly value: Uint8Array | null
-  readonly key: Uint8Array | null
   readonly timestamp: number
-  readonly headers: readonly (readonly [string, Uint8Array])[]
 }
 
 const NOT_CONNECTED = { message: '', code: ERR.STATE, isFatal: false, isRetriable: false, isTxnRequiresAbort: false }
@@ -47,7 +44,7 @@ export class Producer extends Client {
     const id = ++this.#lastOpaque
     const code = connection.codeOf('produce', handle => produce(connection.library, handle, record, id))
     if (code !== 0) return code
-    connection.events.opaques.set(id, given[5])
+    connection.events.pending.set(id, { opaque: given[5], onFailure: connection.library.host.tracer?.queues(record) })
     connection.causes(ApiKey.Produce)
     return code
   }
@@ -180,9 +177,9 @@ function recordOf({ isConfluent }: Library, given: readonly unknown[]): Producer
     headers: (Array.isArray(headers) ? headers : []).map((header: object) => {
       const [name, content] = Object.entries(header)[0] ?? ['undefined', undefined]
       // node-rdkafka makes a string of every value, even of a buffer.
-      if (!isConfluent || typeof content === 'string') return [name, textBytesOf(content)]
+      if (!isConfluent || typeof content === 'string') return { key: name, value: textBytesOf(content) }
       check(bytesOf(content) !== undefined, 'Header value must be a string or buffer')
-      return [name, bytesOf(content)!]
+      return { key: name, value: bytesOf(content)! }
     }),
   }
 }
@@ -190,7 +187,7 @@ function recordOf({ isConfluent }: Library, given: readonly unknown[]): Producer
 function* produce({ rd, glue, memory }: Library, handle: number, record: ProducerRecord, opaque: number): Work<number> {
   const { topic, partition, value, key, timestamp } = record
   const headers = rd.headers_new(record.headers.length)
-  for (const [name, content] of record.headers) {
+  for (const { key: name, value: content } of record.headers) {
     const nameAt = memory.put(Buffer.from(name))
     const contentAt = memory.put(content)
     rd.header_add(headers, nameAt, -1, contentAt, content.length)

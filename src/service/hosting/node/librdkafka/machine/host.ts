@@ -1,18 +1,25 @@
 /** States what librdkafka gets from the process around it. It has no other clock, randomness or network. */
 import type { Socket } from 'node:net'
 import type { Micros, Millis } from '../../../../../base/time.ts'
-import type { FetchControl } from '../../../../../simulator/api/observations/service.ts'
+import type { FetchControl, OffsetStore } from '../../../../../simulator/api/observations/service.ts'
+import type { ClientTracer } from '../../../runtime.ts'
 
 /** Is told what a client does that the wire does not show. */
 interface ClientObserver {
   createsConsumer(groupId: string): void
   commits(groupId: string): void
   controlsFetch(control: FetchControl): void
-  retriesSend(): void
+}
+
+interface Tracer extends Pick<ClientTracer, 'retriesSend' | 'queues' | 'commitsStored'> {
+  createsClient(): void
+  stores(store: OffsetStore): void
 }
 
 export interface Host {
   readonly observer?: ClientObserver
+  /** Only a run with a trace has one. */
+  readonly tracer?: Tracer | undefined
   /** The size of libuv's thread pool. */
   readonly poolSize: number
   now(): Micros
