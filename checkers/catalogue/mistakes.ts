@@ -128,7 +128,7 @@ export const MISTAKES = {
   'new-group-id': {
     harm: 'repeat',
     evidence: 'Each process joined a group of its own, and repeated the writes for records that another had handled.',
-    fix: 'Give all processes of the service the same `groupId`, which stays the same across restarts.',
+    fix: 'Give all processes of the service the same group id, which stays the same across restarts.',
   },
   'commits-stopped': {
     evidence: 'A group that commits without faults fetched new records after its faults, and committed none of them.',

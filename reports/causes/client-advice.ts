@@ -13,7 +13,8 @@ const FRAMEWORKS = [
 export function withClientAdvice(cause: Cause, context: DetectorContext): Cause {
   const possible = GOALS_OF_CAUSES[cause.code]
   // The settings belong to the usual fix, and would contradict one that the run has called for.
-  if (possible === undefined || (cause.code === 'begins-at-end' && cause.fix !== MISTAKES[cause.code].fix)) return cause
+  if (possible === undefined || (cause.code === 'begins-at-end' && !cause.fix.endsWith(MISTAKES[cause.code].fix)))
+    return cause
   const client = clientOf(context)
   const advised = client ?? presumedClient(context)
   if (advised === undefined) return cause

@@ -144,7 +144,12 @@ export function findCauses(
     unlessOvertaken(one, context),
   )
   // A cause that the checker has named, such as a wrong client setting, is the root of what the detectors find.
-  if (given.length > 0) return [{ ...given[0]!, proof: chosen.flatMap(({ proof }) => proof) }]
+  const root = given[0]?.cause
+  if (root !== undefined) {
+    // Where a consumer begins is a setting, which each client names in its own way.
+    const cause = root.code === 'begins-at-end' ? withClientAdvice(root, context) : root
+    return [{ cause, proof: chosen.flatMap(({ proof }) => proof) }]
+  }
   if (chosen.length === 0) return overwritten(context)
   // Add the stall's evidence only now. It names a partition, which `chooseClaims` would take for the claim's own.
   const { stall } = serviceEvidence(finding)

@@ -16,7 +16,7 @@ import type { StartOptions } from '../definition/programs.ts'
 import type { UnsupportedVersion } from '../../kafka/wire/unsupported-version.ts'
 import type { RunCoverage } from './coverage/run-coverage.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
-import type { DeliveryFailure, FetchControl, OffsetStore } from '../../simulator/api/observations/service.ts'
+import type { DeliveryFailure, FetchControl, ClientOffsetStore } from '../../simulator/api/observations/service.ts'
 import type { ConsumerCall } from '../record/account.ts'
 import type { CrashCause } from '../../../workloads/user/operations/note-crash.ts'
 
@@ -165,7 +165,7 @@ export interface ClientTracer {
   retriesSend(): void
   /** Returns the function to call if the delivery fails. */
   queues(record: QueuedRecord): (failure: DeliveryFailure) => void
-  stores(store: OffsetStore, line: CodeLine | undefined): void
+  stores(store: ClientOffsetStore, line: CodeLine | undefined): void
   commitsStored(groupId: string): void
 }
 

@@ -3,6 +3,7 @@
  * says why its group had no offset. A `Reading` is what one process reads of one partition until its position jumps.
  * Only topics that the default check does not cover are searched, because it reports the other records as lost.
  */
+import { MISTAKES } from '../../../../checkers/catalogue/mistakes.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { Operation } from '../../../history/operation.ts'
 import { type ConsumerRun, hasSingleGroup, readingsBefore, recordsIn, type UnexplainedRecords } from './consumer-run.ts'
@@ -75,8 +76,6 @@ export function whyStartedAtEnd(run: ConsumerRun, reading: Reading): AccountEvid
     summary,
     text: `Each process has a new group id, such as ${group}. It has no offset in ${partition}, ${began}`,
     source: reader.sourceLocations.get(`create ${group}`) ?? null,
-    fix:
-      'Give all processes of the service the same `groupId`, which stays the same across restarts. Begin at the ' +
-      'earliest offset if the group has none.',
+    fix: `${MISTAKES['new-group-id'].fix} ${MISTAKES['begins-at-end'].fix}`,
   }
 }

@@ -22,7 +22,7 @@ export type FetchControl = { readonly groupId: string; readonly topic: string } 
 )
 
 /** librdkafka stores an offset in memory, and a commit without offsets of its own sends the stored ones. */
-export interface OffsetStore {
+export interface ClientOffsetStore {
   readonly groupId: string
   readonly topic: string
   readonly partition: number
@@ -74,7 +74,7 @@ export type ServiceObservation =
   /** It pauses, resumes or moves its consumer. Only kafkajs and librdkafka in the simulation show that. */
   | (OfLine & FetchControl & { readonly kind: 'service-controls-fetch' })
   /** Only librdkafka in the simulation shows these three. */
-  | (OfLine & OffsetStore & { readonly kind: 'service-stores-offset' })
+  | (OfLine & ClientOffsetStore & { readonly kind: 'service-stores-offset' })
   | (OfLine & { readonly kind: 'service-commits-stored'; readonly groupId: string })
   | (OfLine &
       DeliveryFailure & { readonly kind: 'service-delivery-failed'; readonly topic: string; readonly record: string })

@@ -1,7 +1,7 @@
 /** States what librdkafka gets from the process around it. It has no other clock, randomness or network. */
 import type { Socket } from 'node:net'
 import type { Micros, Millis } from '../../../../../base/time.ts'
-import type { FetchControl, OffsetStore } from '../../../../../simulator/api/observations/service.ts'
+import type { FetchControl, ClientOffsetStore } from '../../../../../simulator/api/observations/service.ts'
 import type { ClientTracer } from '../../../runtime.ts'
 
 /** Is told what a client does that the wire does not show. */
@@ -13,7 +13,7 @@ interface ClientObserver {
 
 interface Tracer extends Pick<ClientTracer, 'retriesSend' | 'queues' | 'commitsStored'> {
   createsClient(): void
-  stores(store: OffsetStore): void
+  stores(store: ClientOffsetStore): void
 }
 
 export interface Host {
