@@ -13,7 +13,7 @@ const FRAMEWORKS = [
 export function withClientAdvice(cause: Cause, context: DetectorContext): Cause {
   const possible = GOALS_OF_CAUSES[cause.code]
   // The settings belong to the usual fix, and would contradict one that the run has called for.
-  if (possible === undefined || (cause.code === 'begins-at-end' && !cause.fix.endsWith(MISTAKES[cause.code].fix)))
+  if (possible === undefined || (cause.code === 'begins-at-end' && !cause.fix?.endsWith(MISTAKES[cause.code].fix)))
     return cause
   const client = clientOf(context)
   const advised = client ?? presumedClient(context)

@@ -144,12 +144,7 @@ export function findCauses(
     unlessOvertaken(one, context),
   )
   // A cause that the checker has named, such as a wrong client setting, is the root of what the detectors find.
-  const root = given[0]?.cause
-  if (root !== undefined) {
-    // Where a consumer begins is a setting, which each client names in its own way.
-    const cause = root.code === 'begins-at-end' ? withClientAdvice(root, context) : root
-    return [{ cause, proof: chosen.flatMap(({ proof }) => proof) }]
-  }
+  if (given.length > 0) return [rootCause(given[0]!, chosen, context)]
   if (chosen.length === 0) return overwritten(context)
   // Add the stall's evidence only now. It names a partition, which `chooseClaims` would take for the claim's own.
   const { stall } = serviceEvidence(finding)
@@ -159,3 +154,9 @@ export function findCauses(
     cause: withClientAdvice({ ...cause, evidence: { ...stall, ...cause.evidence } }, context),
   }))
 }
+
+/** Where a consumer begins is a setting, which each client names in its own way. */
+const rootCause = ({ cause }: FoundCause, others: readonly FoundCause[], context: DetectorContext): FoundCause => ({
+  cause: cause.code === 'begins-at-end' ? withClientAdvice(cause, context) : cause,
+  proof: others.flatMap(({ proof }) => proof),
+})
