@@ -22,7 +22,7 @@ const RELEASES = ['@confluentinc/kafka-javascript@1.9.1', '@confluentinc/kafka-j
 const PROGRAMS_AT_ONCE = 20
 const PRELOADS = {
   native: [],
-  simulated: [join(ROOT, 'scripts/run-typescript.mjs'), join(HERE, 'real-time.ts')],
+  simulated: [join(ROOT, 'scripts/run-typescript.mjs'), fileURLToPath(new URL('./real-time.ts', import.meta.url))],
 } as const
 
 const options = new Command('check-librdkafka')
