@@ -52,8 +52,12 @@ export const proposedLines = ({ workloads, failures }: CampaignOutcome): readonl
     const lines = new Set(own.flatMap(({ entries }) => entries!))
     const refusals = new Set(own.flatMap(({ anomaly }) => whyNoEntry(anomaly) ?? []))
     const heading = `to accept this for now, add to \`expectedFailures\` of ${name}, with your reason (further failures may then show):`
+    const hasUntoldCause = own.some(({ entries, causes = [] }) =>
+      entries!.some(line => line.includes(" cause: '") && !causes.some(({ code }) => line.includes(`'${code}'`))),
+    )
     return [
       ...[...refusals].map(why => `in \`expectedFailures\` of ${name}, ${why}`),
       ...(lines.size === 0 ? [] : [heading, ...[...lines].map(line => `  ${line},`)]),
+      ...(hasUntoldCause ? ['  // `cause` only helps to recognize this failure, and need not be the mistake'] : []),
     ]
   })
