@@ -158,6 +158,7 @@ const WITHOUT_POSTGRES: readonly Described[] = [
   {
     name: 'mailer',
     definition: { entry: `${TESTS}/mailer.cjs`, env: { MAIL_URL: 'http://mail.example' }, feeds: ORDERS },
+    printed: { sinks: { 'POST http://mail.example/send': {} } },
   },
   {
     name: 'sqlite',

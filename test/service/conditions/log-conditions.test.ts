@@ -20,7 +20,7 @@ const service = (mistake: string, more: Partial<ServiceOptions> = {}) =>
     feeds: [{ name: 'payments' }],
     records: [12, 12],
     instances: 1,
-    sinks: {},
+    sinks: { 'host mail.example.com': {} },
     env: { MISTAKE: mistake },
     ...more,
   })
