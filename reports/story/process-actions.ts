@@ -273,7 +273,8 @@ function groupActions(start: number, run: UserRun): Action[] {
     const { index, event, data } = change
     const partitions = data.partitions.filter(one => read.has(partitionNameOf(one)))
     const keys = partitions.map(one => `${data.groupId} ${partitionNameOf(one)}`)
-    const former = keys.map(key => owners.get(key)).find(one => one !== undefined && one.event.host !== event.host)
+    const formers = keys.map(key => owners.get(key))
+    const former = formers.find(one => one !== undefined && one.event.host !== event.host)
     for (const key of keys) owners.set(key, change)
     if (index < start || partitions.length === 0 || isHarness(event.host)) return []
     const who = nameOf(event.host)
@@ -293,8 +294,10 @@ function groupActions(start: number, run: UserRun): Action[] {
         one.lastOffset >= next.firstOffset,
     )
     if (former === undefined && !goesBack) return []
+    // It may keep some of these partitions, and get others from a third process.
+    const taken = partitions.filter((_, nth) => formers[nth]?.event.host === former?.event.host)
     const text = former
-      ? `${who} takes over ${list} from ${nameOf(former.event.host)}`
+      ? `${who} takes over ${partitionList(taken)} from ${nameOf(former.event.host)}`
       : `${who} gets ${list} again in a rebalance`
     const action = actionAt({ code: 'assigned' }, text, { index, event: { ...event, source: null } })
     // It matters only if the new owner reads the partition.
