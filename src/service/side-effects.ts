@@ -4,6 +4,7 @@
  * duplicated work.
  */
 import { parse, unescape } from 'node:querystring'
+import type { LoggedRecord } from '../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../base/names/partition-name.ts'
 import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
 import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './definition/feeds/encoded-ids.ts'
@@ -20,6 +21,10 @@ export const FIRST_ID = 1_000_000
 
 /** The ids that a text carries, each once. */
 export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(RECORD_IDS) ?? []).map(Number))
+
+/** The ids in a record of the final log. An input may have its own id only in its bytes, or nowhere, as a tombstone. */
+export const idsOfLogged = ({ id, key, value, headers = {} }: LoggedRecord): ReadonlySet<number> =>
+  idsIn([typeof id === 'number' ? FIRST_ID + id : '', key, value, ...Object.values(headers)].join(' '))
 
 export const withoutIds = (text: string): string => text.replaceAll(RECORD_IDS, '{id}')
 

@@ -5,7 +5,7 @@
 import type { Breach, RecordPlace } from '../../../checkers/contract.ts'
 import type { FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
 import { breachAt } from '../../../workloads/user/scripts/cause-of-finding.ts'
-import { idsIn } from '../side-effects.ts'
+import { idsOfLogged } from '../side-effects.ts'
 
 /** For each id, the partitions and offsets that held it, by their `offsetName`. */
 export type SeenOffsets = Readonly<Record<'fetches' | 'writes', ReadonlyMap<number, ReadonlyMap<string, RecordPlace>>>>
@@ -39,8 +39,6 @@ function gone(places: readonly RecordPlace[], id: number, log: FinishedTrial['lo
 
 function placesIn(log: FinishedTrial['log'], id: number): readonly RecordPlace[] {
   return Object.entries(log).flatMap(([partition, records]) =>
-    records
-      .filter(({ key, value, headers = {} }) => idsIn([key, value, ...Object.values(headers)].join(' ')).has(id))
-      .map(({ offset }) => ({ key: partition, offset })),
+    records.filter(record => idsOfLogged(record).has(id)).map(({ offset }) => ({ key: partition, offset })),
   )
 }

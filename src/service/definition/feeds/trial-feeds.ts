@@ -15,7 +15,7 @@ import type { SchemaStore } from '../../hosting/registry/schema-store.ts'
 import type { Part, TopicSchemas } from '../../hosting/registry/topic-schemas.ts'
 import { withGeneratedIds } from '../../hosting/requests/generated-ids.ts'
 import type { OutsideAnswer, OutsideCall } from '../../hosting/runtime.ts'
-import { FIRST_ID, idsIn, type SideEffect, withEncodedIds } from '../../side-effects.ts'
+import { FIRST_ID, type SideEffect, withEncodedIds } from '../../side-effects.ts'
 import { isText, possibleIds, shownBytes, textOfBytes } from './encoded-ids.ts'
 import { serializedNumber } from './serialized-numbers.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
@@ -132,18 +132,10 @@ export class TrialFeeds {
     return found && (typeof found.data === 'string' ? found.data : toJson(found.data, textOfBytes))
   }
 
-  /**
-   * Key and value for the drained log, in which checks look for ids. Bytes stay their UTF-8 if that shows an id.
-   * @param fedId the id of an input record, whose bytes may hold it in any way
-   */
-  logged(record: ReadRecord, fedId: number | undefined): { key?: string; value?: string } {
+  /** Key and value for the drained log, where a schema decodes them. */
+  logged(record: ReadRecord): { key?: string; value?: string } {
     const [key, value] = this.decoded(record)
-    const decoded = { ...(key === undefined ? {} : { key }), ...(value === undefined ? {} : { value }) }
-    const plain = [record.key, record.value, ...record.headers.map(header => header.value)]
-    const texts = plain.map((bytes, at) => [key, value][at] ?? (bytes === null ? '' : decodeUtf8(bytes)))
-    if (fedId === undefined || idsIn(texts.join(' ')).has(fedId)) return decoded
-    const shown = value ?? (record.value === null ? 'null' : shownBytes(record.value, () => false))
-    return { ...decoded, value: `${fedId} in ${shown}` }
+    return { ...(key === undefined ? {} : { key }), ...(value === undefined ? {} : { value }) }
   }
 
   /**

@@ -5,7 +5,7 @@
  */
 import type { Task } from '../../../base/task.ts'
 import { openTransactions } from '../../../../workloads/clients/end-transactions.ts'
-import { type PayloadOf, type ReadRecord, valueOf } from '../../../../workloads/clients/records.ts'
+import { type PayloadOf, type ReadRecord } from '../../../../workloads/clients/records.ts'
 import type { DrainContext, DrainResult } from '../../../../workloads/contract.ts'
 import { drainForUser } from '../../../../workloads/user/fed-topics.ts'
 import { sinkName } from '../../../base/names/sink-name.ts'
@@ -15,7 +15,7 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
 import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
-import { FIRST_ID, isStored, type SideEffect, sideEffectOf } from '../../side-effects.ts'
+import { isStored, type SideEffect, sideEffectOf } from '../../side-effects.ts'
 import { brokenIn } from '../../definition/feeds/broken-records.ts'
 import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
 import { overwrittenEffects } from '../../verdict/order/key-order.ts'
@@ -57,10 +57,7 @@ export function* drainServices(
     producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
   const traces = runState.sideEffects
   const forwarded: SideEffect[] = []
-  const texts = (record: ReadRecord) => {
-    const id = fed.has(record.topic!) ? valueOf(record, payload) : undefined
-    return surroundings.logged(record, typeof id === 'number' ? FIRST_ID + id : undefined)
-  }
+  const texts = (record: ReadRecord) => surroundings.logged(record)
   const isDrained = (topic: string): boolean => written.has(topic) || intermediate.some(({ name }) => name === topic)
   const decoding: PayloadOf = Object.assign(payload.bind(undefined), { texts })
   const result = yield* drainForUser({ ...context, topics }, decoding, yield* openTransactions(context), {

@@ -7,7 +7,7 @@ import { partitionName } from '../../../base/names/partition-name.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { selectionOf } from '../../definition/feeds/filtered.ts'
 import { isAccepted, routeNames } from '../../hosting/requests/http-messages.ts'
-import { FIRST_ID, idsIn } from '../../side-effects.ts'
+import { FIRST_ID, idsOfLogged } from '../../side-effects.ts'
 import { earlyRequests } from './early-requests.ts'
 import type { ObservedStep } from './observation.ts'
 import { FIRST_FINAL_ID } from '../../hosting/api/service-api.ts'
@@ -183,10 +183,10 @@ function loggedInput(log: Log, fed: ReadonlySet<string>) {
 function idsBefore(offsets: Offsets, log: Log, isLaterStep: (id: number) => boolean): ReadonlyMap<number, number> {
   const ids = new Map<number, number>()
   for (const [partition, first] of offsets)
-    for (const { id: sent, offset, key, value, headers = {} } of log[partition] ?? []) {
+    for (const record of log[partition] ?? []) {
+      const { id: sent, offset } = record
       const own = typeof sent === 'number' && isLaterStep(FIRST_ID + sent) ? [FIRST_ID + sent] : undefined
-      if (offset < first)
-        for (const id of own ?? idsIn([key, value, ...Object.values(headers)].join(' '))) ids.set(id, first)
+      if (offset < first) for (const id of own ?? idsOfLogged(record)) ids.set(id, first)
     }
   return ids
 }

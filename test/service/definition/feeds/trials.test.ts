@@ -1,4 +1,5 @@
 /** Trials of a service with binary records, schemas and seeded rows: a planted loss is found, and its twin passes. */
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import type { FedTopicDefinition, ServiceDefinition } from '../../../../src/service/definition/definition.ts'
@@ -75,6 +76,7 @@ const TABLES = `CREATE TABLE drivers (id integer PRIMARY KEY);
   CREATE TABLE trips (id text PRIMARY KEY, driver integer REFERENCES drivers, state text, paid integer, data bytea)`
 const seeded = (SQL: string, rest: Partial<Case> = { postgres: { migrations: TABLES } }): Case => ({
   writes: [],
+  sinks: { 'table trips': {} },
   seed: { drivers: { id: 1 } },
   feed: {
     value: id => ({ id: uuidOf(id) }),
@@ -91,11 +93,26 @@ describe('a feed', () => {
       env: { WORK: 'envelope' },
       writes: [],
       feed: { key: () => 'eur', value: () => null, headers: id => ({ id }) },
+      sinks: { 'host pay.test': {} },
       responses: {
         'localhost:7000/rates': ({ url }, response) => ((response.status = 201), { path: url.pathname.slice(7) }),
       },
     }
     expect(await placesOf(service, {}, false)).toEqual({ verdict: 'valid', 'host pay.test': 3 })
+  })
+
+  it.each([null, '{"open":true}'])('gives a check the value %s, which lacks its id', LONG, async value => {
+    const values = new Set<unknown>()
+    const step = { name: 'set', topic: 'trips', value: () => value }
+    const open = { ...step, name: 'open', value: (id: number) => ({ id }) }
+    const service: Case = {
+      feed: {},
+      entities: [{ name: 'trip', steps: fc.constant([open, step]) }],
+      defaultCheck: false,
+      check: ({ log }) => void values.add(log['trips-0']!.findLast(({ value }) => !value?.includes('"id"'))?.value),
+    }
+    await trialOf(service, { WORK: 'envelope' }, false).run()
+    expect(values).toContain(value)
   })
 
   it('ends the trial with the error of a function in `responses`', LONG, async () => {
