@@ -49,7 +49,7 @@ export const whyNoEntry = (anomaly: string): string | undefined =>
 
 /** An entry may have the original message or the printed one, so shaping a shape must not change it. */
 export function messageShape(message: string): string {
-  const shape = shapeOf(message)
+  const shape = shapeOf(message).replaceAll('*', '')
   return shape === message ? shape : messageShape(shape)
 }
 
@@ -57,7 +57,7 @@ export const matches = (entry: FailureEvidence, found: FailureEvidence): boolean
   EQUAL_FIELDS.every(field => entry[field] === found[field]) &&
   (entry.message === undefined
     ? found.message === undefined
-    : found.message?.includes(messageShape(entry.message)) === true) &&
+    : found.message !== undefined && messageShape(found.message).includes(messageShape(entry.message))) &&
   (entry.after === undefined || entry.after === found.after)
 
 /** @param today as `2027-03-31` */

@@ -44,6 +44,17 @@ it('ignores the numbers and ids in the message of an entry', () => {
     expect(matches({ anomaly, message }, found!), message).toBe(true)
 })
 
+it.each([
+  ['Id 1 names mail-6 and mail-7.', 'Id * names mail-* and mail-*.', 'Id names mail- and mail-.'],
+  ['Orders 1, 2, 3 lack {"id":4}', 'Orders *, lack *', 'Orders lack'],
+])('prints a star for each number in "%s", and matches an entry without stars', (title, printed, bare) => {
+  const anomaly = 'lost'
+  const [found] = statedEvidence({ anomaly, title, isUsers: true } as Finding, [])
+  expect(found!.message).toBe(printed)
+  for (const message of [title, printed, bare]) expect(matches({ anomaly, message }, found!), message).toBe(true)
+  expect(matches({ anomaly, message: 'Id * lacks *' }, found!)).toBe(false)
+})
+
 const repeatIn = (place: string, more = {}) =>
   statedEvidence({ anomaly: 'handled-twice', isBuiltIn: true, evidence: { place, ...more } } as unknown as Finding, [])
 

@@ -12,7 +12,8 @@ import { impossibleOperation } from '../../../reports/history/cycle-story.ts'
 import { attemptLog, mayBelongTo } from '../../../reports/story/service/attempt-log.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { RECORD_IDS } from '../../base/names/record-ids.ts'
-import { type FailureEvidence, messageShape } from '../../config/expected-failure.ts'
+import { withStars } from '../../base/text/text-shape.ts'
+import type { FailureEvidence } from '../../config/expected-failure.ts'
 import { withoutGenerated } from '../../config/injection-point.ts'
 import type { History } from '../../history/operation.ts'
 import { withoutCredentials } from '../../service/definition/sinks.ts'
@@ -42,7 +43,7 @@ function stableName(sink: string): string {
 
 /** An error may quote the address of a webhook. */
 const stableMessage = (text: string): string =>
-  messageShape(text.replace(/\bhttps?:\/\/\S+/g, url => withoutCredentials(`GET ${url}`).slice('GET '.length)))
+  withStars(text.replace(/\bhttps?:\/\/\S+/g, url => withoutCredentials(`GET ${url}`).slice('GET '.length)))
 
 /** What the finding says by itself. One that names several sinks, columns or crashes needs an entry for each. */
 export function statedEvidence(finding: Finding, history: History): readonly FailureEvidence[] {
