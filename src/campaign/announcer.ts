@@ -18,10 +18,8 @@ import type { CampaignRequest } from './campaign-request.ts'
 export class Announcer {
   private readonly request: CampaignRequest
   private readonly output: CampaignOutput
-  private readonly signal: AbortSignal | undefined
   /** The smallest plan of each announced failure that has no story yet, by the index of its trial. */
   private readonly waiting = new Map<number, SeededFailure>()
-  private readonly printed = new Set<string>()
   private readonly reasons = new Set<string>()
   /** The indices of the announced trials. */
   private readonly announced = new Set<number>()
@@ -29,10 +27,9 @@ export class Announcer {
   /** The index of the trial whose verdict is told, until its cause is known. */
   private unexplained: number | undefined
 
-  constructor(request: CampaignRequest, output: CampaignOutput, signal: AbortSignal | undefined) {
+  constructor(request: CampaignRequest, output: CampaignOutput) {
     this.request = request
     this.output = output
-    this.signal = signal
   }
 
   get seeksCause(): boolean {
@@ -98,7 +95,6 @@ export class Announcer {
   update({ index, failure, reported }: TrialSummary): void {
     if (failure === undefined || reported !== undefined) return void this.waiting.delete(index)
     this.waiting.set(index, failure)
-    if (this.signal?.aborted === true) this.printTokens()
   }
 
   finished({ index, failure, isRepeated, unexplained }: TrialSummary): void {
@@ -113,13 +109,12 @@ export class Announcer {
       this.output.warn(`a later trial also shows ${failure.finding.anomaly}, and is reported in place of seed ${seed}`)
   }
 
-  /** A story needs further runs, for which a user who has interrupted the campaign may not wait. */
+  /** A second interrupt ends the process before the reports, which would have had these tokens. */
   readonly printTokens = (): void => {
     for (const failure of this.waiting.values()) {
       const command = tokenCommand(failure, this.definitionOf(failure).home)
-      if (command === undefined || this.printed.has(command)) continue
-      this.printed.add(command)
-      this.output.warn(`the smallest plan so far of seed ${seedOfFailure(failure)}: ${command}`)
+      if (command === undefined) continue
+      this.output.warn(`seed ${seedOfFailure(failure)} has no report; to replay it: ${command}`)
     }
   }
 

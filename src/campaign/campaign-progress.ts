@@ -33,6 +33,8 @@ export class CampaignProgress {
   private readonly deadline: number
   /** Executions so far of each failure that is being shrunk, by the index of its trial. */
   private readonly shrinking = new Map<number, number>()
+  /** The trials whose failure is printed. Their further runs only add to the report's page. */
+  private readonly printed = new Set<number>()
   /** The milliseconds between the ends of consecutive trials. */
   private readonly intervals: number[] = []
   private finished = 0
@@ -46,8 +48,17 @@ export class CampaignProgress {
     this.deadline = now() + (limits.timeMs || Infinity)
   }
 
-  onShrinking(index: number, executions: number): void {
+  /** @returns whether the line has changed */
+  onShrinking(index: number, executions: number): boolean {
+    if (this.printed.has(index)) return false
     this.shrinking.set(index, executions)
+    this.lastEnd = undefined
+    return true
+  }
+
+  onPrinted(index: number): void {
+    this.shrinking.delete(index)
+    this.printed.add(index)
     this.lastEnd = undefined
   }
 
@@ -57,7 +68,8 @@ export class CampaignProgress {
     if (++this.finished > this.limits.jobs && lastEnd !== undefined) intervals.push(this.now() - lastEnd)
     if (intervals.length > MAX_MEASURED_TRIALS) intervals.shift()
     shrinking.delete(index)
-    this.lastEnd = shrinking.size === 0 ? this.now() : undefined
+    this.printed.delete(index)
+    this.lastEnd = shrinking.size + this.printed.size === 0 ? this.now() : undefined
   }
 
   get phase(): 'starting' | 'running' | 'shrinking' {

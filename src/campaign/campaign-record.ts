@@ -165,14 +165,14 @@ export class CampaignRecord {
   }
 
   /** Prints a failure of a trial or sweep that is still running. `add` gets it later, and only counts it. */
-  tellEarly(failure: ReportedFailure): void {
+  tellEarly(failure: ReportedFailure, index?: number): void {
+    if (index !== undefined) this.progress.onPrinted(index)
     this.toldEarly.push(failure)
     for (const reporter of this.reporters) reporter.onFailure?.(failure)
   }
 
   shrinks({ index }: CampaignJob, executions: number): void {
-    this.progress.onShrinking(index, executions)
-    this.printProgress()
+    if (this.progress.onShrinking(index, executions)) this.printProgress()
   }
 
   showWorkers(text: string): void {

@@ -80,7 +80,7 @@ export function runRequest(
   output: CampaignOutput,
   execution: Execution,
 ): Promise<CampaignOutcome> {
-  const announcer = new Announcer(request, output, execution.signal)
+  const announcer = new Announcer(request, output)
   const showProgress = (): void =>
     announcer.seeksCause ? output.progress('looking for the cause of a failure') : record.printProgress()
   // A sweep of real processes has lines of its own.
@@ -127,14 +127,18 @@ async function runToEnd(
       }),
     )
   if (swept.length === 0) record.printProgress()
-  signal?.addEventListener('abort', announcer.printTokens)
+  const printTokensAtExit = (): void => void process.once('exit', announcer.printTokens)
+  signal?.addEventListener('abort', printTokensAtExit)
   const results = await runSubjects(subjects, {
     timeMs: leftMs,
     maxFailures,
     shard,
     signal,
     onProgress: line => output.progress(line, true),
-  }).finally(() => signal?.removeEventListener('abort', announcer.printTokens))
+  }).finally(() => {
+    signal?.removeEventListener('abort', printTokensAtExit)
+    process.off('exit', announcer.printTokens)
+  })
   for (const { name, ended } of subjects.length > 1 ? results.slice(0, swept.length) : [])
     if (ended === 'time')
       output.warn(`warning: ${name}: its sweep is incomplete, because it shares --time with the other workloads`)
@@ -214,7 +218,7 @@ function simulatedSubject(
     onRequiredValid: (workload, trials) => announcer.requiredAreValid(workload, trials),
     onShrunk: summary => {
       announcer.update(summary)
-      if (summary.reported !== undefined) record.tellEarly(summary.reported)
+      if (summary.reported !== undefined) record.tellEarly(summary.reported, summary.index)
     },
     onResult: summary => {
       announcer.finished(summary)

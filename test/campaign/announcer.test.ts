@@ -22,7 +22,7 @@ function failing(index: number, isRepeated: boolean): TrialSummary {
 it.each([true, false])('names an announced seed again only if its trial is replaced: %s', isReplaced => {
   const lines: string[] = []
   const request = { workloads: [workload], maxFailures: 0 }
-  const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
+  const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never)
   announcer.found(failing(0, false))
   announcer.finished(failing(0, isReplaced))
   announcer.finished(failing(1, true))
@@ -38,7 +38,7 @@ it.each([
   (maxFailures, countsFrom, times) => {
     const lines: string[] = []
     const request = { workloads: [workload], maxFailures, trials: Infinity }
-    const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
+    const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never)
     for (const index of [0, 1]) announcer.found({ ...failing(index, false), ...(countsFrom && { countsFrom }) })
     expect(lines.filter(line => line.includes('trial 12'))).toHaveLength(times)
     expect(lines).toHaveLength(1 + times)
@@ -48,7 +48,7 @@ it.each([
 it('announces a failure in one line, with its seed and without its token', () => {
   const lines: string[] = []
   const request = { workloads: [{ ...workload, name: 'own' }], maxFailures: 0 }
-  const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
+  const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never)
   const { plan, finding } = failing(0, false).failure!
   const origin = { seed: 'abc', workload: 'own', options: {} }
   const result = { findings: [{ ...finding, status: 'bad' }] }

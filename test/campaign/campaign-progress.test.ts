@@ -34,6 +34,15 @@ it('gives no estimate while a failure is shrunk, and leaves that time out afterw
   expect(finish(1, 60_000)).toEqual(['running', 7_700])
 })
 
+it('does not speak of a failure that is printed, while further runs add to its page', () => {
+  const { progress, finish } = campaign()
+  finish(20, 100)
+  expect(progress.onShrinking(22, 1)).toBe(true)
+  progress.onPrinted(22)
+  expect(progress.onShrinking(22, 2)).toBe(false)
+  expect(finish(3, 60_000)).toEqual(['running', 7_700])
+})
+
 it('gives no estimate for all trials when the failures will end the campaign sooner', () => {
   const { progress, finish } = campaign({ maxFailures: 2 })
   finish(20, 100)

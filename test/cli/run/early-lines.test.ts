@@ -13,6 +13,7 @@ import { runTrials } from '../../../src/api/vitest/index.ts'
 import { TestOutput } from '../../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../../src/api/vitest/test-request.ts'
 import { seedOf } from '../../../src/stored/seeds/portable-seed.ts'
+import { decodeToken } from '../../../src/stored/tokens/decode-token.ts'
 import { LONG } from '../../long.ts'
 import { emptyFolder, ENTRY, paste, removeFolders, trialAfter } from '../run-cli.ts'
 
@@ -110,7 +111,7 @@ describe('a simulated service that gives up a call', LONG, () => {
     expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
   })
 
-  it.skipIf(process.platform === 'win32')('keeps the smallest plan so far after one interrupt', async () => {
+  it.skipIf(process.platform === 'win32')('reports the smallest plan once after one interrupt', async () => {
     const source = `const { emit } = Worker.prototype
       Worker.prototype.emit = function (name, message) {
         if (name === 'message' && message.executions === 3) interrupt()
@@ -118,9 +119,9 @@ describe('a simulated service that gives up a call', LONG, () => {
       }`
     const { cwd, code, stdout, stderr } = await run(source, '--reporter', 'json')
     const { failures } = JSON.parse(stdout) as { failures: { token: string; report: string }[] }
-    const [found, smallest] = tokensIn(stderr)
-    expect({ code, failures }, stderr).toMatchObject({ code: 130, failures: [{ token: smallest }] })
-    expect(smallest!.length).toBeLessThan(found!.length)
+    expect({ code, tokens: tokensIn(stderr) }, stderr).toEqual({ code: 130, tokens: [] })
+    const sends = decodeToken(failures[0]!.token).plan.operations.filter(({ f }) => f === 'send')
+    expect(sends.length).toBeLessThan(60)
     expect(hasWhatIf(join(cwd, failures[0]!.report))).toBe(false)
   })
 
