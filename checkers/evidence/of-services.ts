@@ -16,6 +16,8 @@ type Lost = Input & {
   reached?: readonly string[]
   /** The required sinks that lack it. Absent if no sink has a result. */
   missed?: readonly string[]
+  /** The input whose earlier call had the same idempotency key. */
+  sameKeyAs?: number
   /** Retention has removed its result. `timestamp` is the newest one in that segment. */
   expired?: { partition: string; timestamp: number; retentionMs: number }
   /** Only in a report: the finding is told as one about the record that another program has sent for it. */

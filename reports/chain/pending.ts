@@ -1,4 +1,5 @@
 /** Finds the requests for whose responses a process is still waiting when its trial gives up. */
+import { hasConnectionFailed } from '../story/service/lost-connections.ts'
 import type { ServiceRun } from '../story/service/service-run.ts'
 import { type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import { effectsOf, isRequest, type UserRequest } from './effects.ts'
@@ -13,6 +14,7 @@ export function pendingRequests(process: EventOfProcess, run: ServiceRun): UserR
   return own.filter(request => {
     if (request.ended !== undefined || request.send?.action?.acks === 0) return false
     if (request.kind === 'send') return !hasLostConnection(request, run)
+    if (hasConnectionFailed(request.attempt?.query, run)) return false
     return !own.some(({ index, given, ended }) => index > request.index && given === request.given && ended)
   })
 }

@@ -4,6 +4,8 @@
 import { faultBegunIn } from '../trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
+import { effectsOf, isRequest, LATE_US } from '../chain/effects.ts'
+import { eventsAt } from './events-at.ts'
 import { chainTo } from '../trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { isNotCoveredBy, stepAt, type StoryStep } from './story.ts'
@@ -41,6 +43,29 @@ export function faultStorySteps(finding: Finding, run: FaultStepsRun): StoryStep
 export function isFaultStep({ code, event }: StoryStep, { events }: Timeline): boolean {
   const shown = events[event ?? -1]
   return code === 'fault' || shown?.kind === 'fault' || shown?.code === 'random-choice'
+}
+
+/** Returns the events of the faults that have given an error to a request among these events. */
+export function injectedErrorsOf(indices: readonly number[], run: UserRun): number[] {
+  const { events, faults } = run.timeline
+  return effectsOf(run).flatMap(request => {
+    if (!isRequest(request) || request.attempt?.isInjected !== true || !indices.includes(request.index)) return []
+    const { event, ended } = request
+    const until = events[ended ?? -1]?.time ?? event.time + LATE_US
+    return faults
+      .filter(({ kind, from, to }) => kind.endsWith('-error') && from <= until && (to ?? Infinity) >= event.time)
+      .flatMap(({ id, from }) => eventsAt(events, from).filter(at => faultBegunIn(events[at]!) === id))
+  })
+}
+
+/** Whether the fault holds up messages between two hosts that exchange none in the whole run. */
+export function isOnUnusedPath({ code, fields }: TimelineEvent, { timeline, trace }: UserRun): boolean {
+  if (code !== 'fault' || fields.fault !== 'clog' || fields.hosts === undefined) return false
+  const { hosts } = fields
+  return !Array.from(timeline.messages.row).some(row => {
+    const sent = trace.at(row)
+    return sent.type === 'frame' && hosts.includes(sent.from) && hosts.includes(sent.to)
+  })
 }
 
 /** Whether a run without the fault of this step has passed. A hold that aims a fault is a part of that fault. */

@@ -17,7 +17,7 @@ import { operationOf } from '../chain/suite-question.ts'
 import { partitionNameOf } from '../trace/words/phrases.ts'
 import { removalOf, type FirstDifference } from './service/first-difference.ts'
 import { removalsOf } from './cluster/removals.ts'
-import { reportedIds, reportsMissingResult, MAX_INPUTS } from './finding-fields.ts'
+import { isInSink, reportedIds, reportsMissingResult, MAX_INPUTS, mostInputs, ownRecords } from './finding-fields.ts'
 import { responseTo } from './service/api-calls.ts'
 import { resultOf, surelyBelongsTo, tokensOf } from './service/compare-runs.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
@@ -29,6 +29,7 @@ import { partitionName } from '../../src/base/names/partition-name.ts'
 import { requestedCommits } from './service/requested-commits.ts'
 import { rowsIn, valuesIn } from '../chain/values.ts'
 import { namingValues } from './service/row-match.ts'
+import { mayResume, requestsWithKey, unrelatedOperations } from './user-findings.ts'
 
 const REFERENCE = 'a serial run without faults'
 
@@ -40,6 +41,8 @@ export interface FindingEvents {
   /** The ids and values that the finding is about. A long list of records or rows shows these. */
   readonly values: readonly string[]
   readonly late?: readonly LateRead[]
+  /** The events of operations that the story follows, although nothing connects them with the finding. */
+  readonly beside?: readonly number[]
 }
 
 /** A fetch that came only after a wrong result, with a sentence that says so. */
@@ -67,6 +70,7 @@ export function findingEvents(question: FindingQuestion | undefined, run: UserRu
     decisive: parts.find(({ decisive }) => decisive !== undefined)?.decisive,
     values,
     late: parts.flatMap(({ late = [] }) => late),
+    beside: parts.flatMap(({ beside = [] }) => beside),
   }
 }
 
@@ -96,10 +100,10 @@ function commitsAfter(read: EventOfProcess, record: PartitionOffset, run: UserRu
   return [store?.index, commit?.refusedBefore?.toldAt, commit?.toldAt].filter(index => index !== undefined)
 }
 
-const eventsOfChain = ({ links }: EffectChain, run: UserRun): number[] =>
+const eventsOfChain = ({ links }: Pick<EffectChain, 'links'>, run: UserRun, hasCommits = true): number[] =>
   links.flatMap(({ effect, offsets: [offset] = [] }) => [
     effect.index,
-    ...(effect.kind === 'fetch' && offset !== undefined
+    ...(hasCommits && effect.kind === 'fetch' && offset !== undefined
       ? commitsAfter(effect, { partition: effect.partition, offset }, run)
       : []),
     ...(isRequest(effect)
@@ -109,7 +113,9 @@ const eventsOfChain = ({ links }: EffectChain, run: UserRun): number[] =>
 
 function ofOperations(question: FindingQuestion, run: UserRun): FindingEvents {
   const chain = chainOf(question, run, run.causes?.[0]?.trails)
-  const operations = chain.shown.map(operationOf)
+  const unrelated = unrelatedOperations(chain, run)
+  const links = chain.links.filter(({ trail }) => !unrelated.includes(trail!))
+  const operations = chain.shown.filter(trail => !unrelated.includes(trail)).map(operationOf)
   const starts = chain.readers.flatMap(reader =>
     chain.shown.flatMap(writer => lateStartOf(reader, writer, run)?.index ?? []),
   )
@@ -124,7 +130,7 @@ function ofOperations(question: FindingQuestion, run: UserRun): FindingEvents {
     )
   return {
     events: [
-      ...eventsOfChain(chain, run),
+      ...eventsOfChain({ links }, run, mayResume(run)),
       ...starts,
       ...earlierReads(chain, run),
       ...operations.flatMap(({ begin, end }) => [begin.index, end?.index ?? begin.index]),
@@ -132,6 +138,7 @@ function ofOperations(question: FindingQuestion, run: UserRun): FindingEvents {
     decisive: (commit ?? reader?.end ?? reader?.begin)?.index,
     values: chain.shown.flatMap(({ origin }) => origin.values),
     late: question.isStall ? [] : lateReads(chain, run),
+    beside: eventsOfChain(chain, run, false),
   }
 }
 
@@ -180,7 +187,10 @@ function ofCalls(run: UserRun): FindingEvents {
 function ofInputs(run: UserRun): FindingEvents {
   const { finding, timeline, trace } = run
   const question = callEvidenceOf(finding) ? undefined : serviceQuestion({ ...run, cause: run.causes?.[0]?.cause })
-  const { stall } = serviceEvidence(finding)
+  const { stall, sameKeyAs, missed = [] } = serviceEvidence(finding)
+  const first = attemptLog(run).attempts.find(
+    ({ ids, sink }) => ids.includes(String(sameKeyAs)) && missed.some(one => isInSink(sink, one)),
+  )
   const values = [
     ...(question?.named.flatMap(({ origin }) => origin.values) ?? []),
     ...(stall ? [String(stall.id)] : []),
@@ -199,6 +209,7 @@ function ofInputs(run: UserRun): FindingEvents {
     events: [
       ...(chain ? eventsOfChain(chain, run) : []),
       ...exchangeOf(values, run),
+      ...(first ? [first.index] : []),
       ...ofLibrary.map(({ index }) => index),
     ],
     values,
@@ -210,10 +221,11 @@ export function namedRecords({ finding, timeline, trace, inputs = [] }: UserRun)
   const { unread, limit } = builtInEvidence(finding)
   if (unread !== undefined) return unread.map(({ partition, offset }) => ({ partition, offset }))
   const { polls, writes } = clientActivity(timeline, trace)
-  const subject = limit === undefined ? findSubject(finding, writes, timeline) : undefined
+  const subject =
+    limit === undefined && ownRecords(finding).length < 2 ? findSubject(finding, writes, timeline) : undefined
   if (subject?.record) return [subject.record]
   const given = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
-  if (given.length > 0 || finding.isBuiltIn || subject !== undefined) return given.slice(0, MAX_INPUTS)
+  if (given.length > 0 || finding.isBuiltIn || subject !== undefined) return given.slice(0, mostInputs(finding))
   // The finding names no input. Shrinking has left few, or else those that came again are the most likely.
   const all = inputs.flatMap(({ record }) => record ?? [])
   const isRepeated = (record: PartitionOffset): boolean =>
@@ -232,7 +244,12 @@ function ofRecords(run: UserRun): FindingEvents {
   )
   const reads = namedRecords(run).flatMap(record => {
     const own = polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
-    if (own.length > 0) return own.flatMap(poll => [poll.index, ...commitsAfter(poll, record, run)])
+    if (own.length > 0)
+      return own.flatMap(poll => [
+        poll.index,
+        ...commitsAfter(poll, record, run),
+        ...requestsWithKey(poll, record, run),
+      ])
     if (finding.records === undefined && !isOfInput(record, run)) return []
     // No process got the record, so one may have begun after it, or a broker may have removed it first.
     const resets = observedEvents('client-position-reset', 'polled', timeline, trace).filter(
@@ -371,6 +388,6 @@ export function missingSteps(run: UserRun): StoryStep[] {
   if (difference?.kind !== 'missing' || writesLike(difference, attemptLog(run)).length > 0) return steps
   const { write, input } = difference
   const what = write.query ? `runs \`${short(write.contents[0]!)}\`` : `makes the ${attemptText(write)}`
-  const text = `Only in ${REFERENCE}, the service ${what} for ${input.name}.`
+  const text = `No process ${what} for ${input.name}. In ${REFERENCE}, one does.`
   return [...steps, { ...untimedStep({ code: 'not-written' }, text), source: write.event.source }]
 }

@@ -9,12 +9,14 @@ import {
   type UserRequest,
 } from '../chain/effects.ts'
 import { actionAt, itemsText, short, type Action, type UserRun } from './action.ts'
+import { attemptLog } from './service/attempt-log.ts'
 import { changesNothing, isCommit, rowsChanged, verbOf } from './service/service-queries.ts'
 import { count, duration } from '../../src/base/text/words.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { heldRequestOf } from './held-request.ts'
 import { isHarness } from './host-names.ts'
 import { isSameProcess, observedEvents, processOf } from './observed-events.ts'
+import { lostConnectionOf } from './service/lost-connections.ts'
 import { operationsIn } from '../chain/operations.ts'
 import { rowsIn } from '../chain/values.ts'
 import type { ServiceRun } from './service/service-run.ts'
@@ -38,7 +40,7 @@ export function requestActions(values: readonly string[], run: UserRun): Action[
     const { event, ended, error, attempt } = request
     // That such a request gets no response is the doing of a later fault, which has a step of its own.
     const isHeld = heldRequestOf(event, run)?.lostAt !== undefined
-    const what = request.kind === 'call' ? callText(request) : statementText(request, values, isHeld)
+    const what = request.kind === 'call' ? callText(request) : statementText(request, values, isHeld, run)
     const text = `${run.nameOf(event.host)} ${what}${isHeld ? '' : delayText(request, run)}`
     const code = isWrite(request) ? 'written' : isAcknowledged(request) ? 'row-read' : 'query-failed'
     const action: Action = {
@@ -70,12 +72,14 @@ function executionActions(request: UserRequest, later: readonly UserRequest[], r
   return [{ ...action, isRoutine: ended === undefined ? !isWrite(request) : !isSlow, key: `${event.host} ${given}` }]
 }
 
-/** Says how long a response has taken, or has been missing, if that is long. */
-function delayText(request: UserRequest, { timeline, trace }: ServiceRun): string {
+/** Says how long a response or the end of its connection has taken, or how long both were missing, if that is long. */
+function delayText(request: UserRequest, run: ServiceRun): string {
+  const { timeline, trace } = run
+  const endedAt = (timeline.events[request.ended ?? -1] ?? lostConnectionOf(request.attempt!.query, run))?.time
   const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, request))
-  const waited = (timeline.events[request.ended ?? -1]?.time ?? stop?.event.time ?? timeline.end) - request.event.time
+  const waited = (endedAt ?? stop?.event.time ?? timeline.end) - request.event.time
   if (waited < LATE_US) return ''
-  return request.ended === undefined ? ` in ${duration(waited)}` : ` (after ${duration(waited)})`
+  return endedAt === undefined ? ` in ${duration(waited)}` : ` (after ${duration(waited)})`
 }
 
 export function headersText(headers: readonly string[] = []): string {
@@ -89,12 +93,21 @@ function callText({ attempt, given, got, error, ended }: UserRequest): string {
   return `${call}, but gets ${error?.startsWith('status') === true && got !== '' ? short(got) : (error ?? 'no response')}`
 }
 
-function statementText(request: UserRequest, values: readonly string[], isHeld: boolean): string {
+function noResponseText({ attempt }: UserRequest, run: ServiceRun): string {
+  const how = lostConnectionOf(attempt!.query, run)?.how
+  if (how === undefined) return 'gets no response'
+  // A real process sees only that its connection to the trial ends, and its runtime chooses the error.
+  if (how === 'closed' || run.isReal === true) return 'gets no response before its connection ends'
+  return `gets the error ${how === 'reset' ? 'ECONNRESET' : 'ETIMEDOUT'}`
+}
+
+function statementText(request: UserRequest, values: readonly string[], isHeld: boolean, run: ServiceRun): string {
   const { given, got, error, ended } = request
   const { query, transaction, outcome } = request.attempt!
   const statement = `runs \`${short(given)}\`${transaction ? ` in transaction ${transaction.number}` : ''}`
   if (error !== undefined) return `${statement}, but gets the error ${short(error)}`
-  if (ended === undefined) return `${statement}, but ${isHeld ? 'the request is held up' : 'gets no response'}`
+  if (ended === undefined)
+    return `${statement}, but ${isHeld ? 'the request is held up' : noResponseText(request, run)}`
   if (isOfSession(request) && given.toUpperCase().startsWith(got)) return statement
   const rows = got.includes('{') ? rowsIn(got) : []
   // The trace keeps only the first rows of a long result.
@@ -114,8 +127,19 @@ function statementText(request: UserRequest, values: readonly string[], isHeld: 
 function routineAmong(requests: readonly UserRequest[], run: UserRun) {
   const start = firstInputIn(run)
   const operations = groupBy(operationsIn(run), ({ begin }) => processOf(begin))
+  // Records without an id have no deliveries.
+  const fetches = groupBy(
+    effectsOf(run).filter(({ kind }) => kind === 'fetch'),
+    processOf,
+  )
+  const delivering = new Set(attemptLog(run).deliveries.map(({ start }) => start.index))
+  const hasJustFetched = (one: UserRequest): boolean => {
+    const last = fetches.get(processOf(one))?.findLast(({ index }) => index < one.index)
+    return last !== undefined && !delivering.has(last.index) && one.event.time - last.event.time < LATE_US
+  }
   const isIdle = (one: UserRequest): boolean =>
     one.attempt!.deliveries.length === 0 &&
+    !hasJustFetched(one) &&
     !operations.get(processOf(one))?.some(({ begin, until }) => begin.index < one.index && one.index < until)
   const anonymous = requests.filter(({ attempt }) => attempt!.ids.length === 0)
   const ofTimers = new Set(

@@ -3,6 +3,7 @@ import { groupBy } from '../../src/base/group-by.ts'
 import { shapeOf } from '../../src/base/text/text-shape.ts'
 import { effectsOf, isRequest } from '../chain/effects.ts'
 import type { Action, UserRun } from './action.ts'
+import { injectedErrorsOf } from './fault-steps.ts'
 
 /** A story is shortened beyond this many steps. It stays longer if the finding has more steps of its own. */
 export const MAX_STORY_STEPS = 25
@@ -43,7 +44,10 @@ export function shortened(all: readonly RankedAction[], run: UserRun): { shown: 
       ? `${count} times in all`
       : `the last of ${count} such steps`,
   )
-  const shown = alike.length <= MAX_STORY_STEPS ? alike : selected(alike)
+  const chosen = new Set(alike.length <= MAX_STORY_STEPS ? alike : selected(alike))
+  // Without its fault, an injected error would look like one of the code.
+  const needed = new Set([...chosen].flatMap(({ events }) => injectedErrorsOf(events, run)))
+  const shown = alike.filter(action => chosen.has(action) || needed.has(action.at))
   return { shown, omitted: alike.length - shown.length }
 }
 
@@ -119,5 +123,7 @@ function selected(actions: readonly RankedAction[]): RankedAction[] {
   const own = actions.filter(({ rank }) => rank >= Rank.Own).length
   const room = Math.max(own, Math.min(MAX_STORY_STEPS - 1, Math.max(FILLED_STEPS, marked.length)))
   const kept = new Set(order.slice(0, room).map(({ position }) => position))
-  return actions.filter((_, position) => kept.has(position))
+  // A read by another process makes no sense without the handover, however many steps the finding has.
+  const isHandover = ({ rank, step }: RankedAction): boolean => rank >= Rank.Related && step.code === 'assigned'
+  return actions.filter((action, position) => kept.has(position) || isHandover(action))
 }

@@ -3,6 +3,7 @@
  * code did, with the results, and the faults. It marks the steps that concern the finding, and the faults that a run
  * has shown to be needed.
  */
+import { count } from '../../src/base/text/words.ts'
 import { LATE_US } from '../chain/effects.ts'
 import { actionOf, eventAction, type Action, type UserRun } from './action.ts'
 import { exchangeActions, joinedToInvocation, operationActions } from './operation-actions.ts'
@@ -12,10 +13,11 @@ import { groupBy } from '../../src/base/group-by.ts'
 import { processActions } from './process-actions.ts'
 import { recordActions } from './record-actions.ts'
 import { requestActions } from './request-actions.ts'
+import { sendCallActions } from './send-calls.ts'
 import { sentStorySteps } from './input-steps.ts'
 import { untimedStep, withoutRepeats, type StoryStep } from './story.ts'
 import type { FindingQuestion } from '../chain/chain.ts'
-import { FEW_FAULTS, isFaultStep, isNeededFault } from './fault-steps.ts'
+import { FEW_FAULTS, isFaultStep, isNeededFault, isOnUnusedPath } from './fault-steps.ts'
 import { Rank, type RankedAction, shortened } from './shorten-story.ts'
 
 /** With these steps, work passes to another process, or a consumer stops or moves. They rank as high as errors. */
@@ -43,6 +45,7 @@ export function userStory(question: FindingQuestion | undefined, run: UserRun): 
   const decisive = causes[0]?.steps?.some(({ isDecisive }) => isDecisive) ? undefined : (proof[0] ?? found.decisive)
   const required = new Set([...proof, decisive])
   const marked = new Set(found.events)
+  const beside = new Set(found.beside)
   const isStall = finding.anomaly === 'no-progress'
   const ranked = all.map((action): RankedAction => {
     const { events, step, isTrouble = false, isRoutine = false } = action
@@ -51,7 +54,8 @@ export function userStory(question: FindingQuestion | undefined, run: UserRun): 
     if (isRoutine) return { ...action, rank: Rank.Context }
     // Any error may be what keeps a service from making progress.
     if (isStall && question === undefined && isTrouble) return { ...action, rank: Rank.Related }
-    return { ...action, rank: isTrouble || HANDOVER_CODES.has(step.code) ? Rank.Trouble : Rank.Context }
+    const isPreferred = isTrouble || HANDOVER_CODES.has(step.code) || events.some(index => beside.has(index))
+    return { ...action, rank: isPreferred ? Rank.Trouble : Rank.Context }
   })
   // What follows a wrong result cannot have led to it, except for a step that should have come before.
   const late = found.late ?? []
@@ -81,8 +85,8 @@ export function userStory(question: FindingQuestion | undefined, run: UserRun): 
       ...(action === chosen && { isDecisive: true }),
     }
   })
-  const rest = omitted === 0 ? [] : [untimedStep({ code: 'left-out' }, `${omitted} more steps are left out.`)]
-  return [...steps, ...rest]
+  const rest = `This list leaves out ${count(omitted, 'step')} before, between or after those above.`
+  return omitted === 0 ? steps : [...steps, untimedStep({ code: 'left-out' }, rest)]
 }
 
 function withLateRead(action: RankedAction, late: readonly LateRead[]): RankedAction {
@@ -96,6 +100,7 @@ function actionsOf(question: FindingQuestion | undefined, values: readonly strin
   const own = [
     ...requestActions(values, run),
     ...recordActions(values, run),
+    ...sendCallActions(run),
     ...operationActions(question, run),
     ...exchangeActions(run),
   ]
@@ -121,14 +126,18 @@ function actionsOf(question: FindingQuestion | undefined, values: readonly strin
  * between its marked steps. So do the end of such a process, the error on which it acts, the rebalance after which it
  * reads, and the new epoch with which it sends.
  */
-function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: UserRun): RankedAction[] {
+function withFaults(actions: readonly RankedAction[], run: UserRun): RankedAction[] {
+  const { timeline, isMinimal } = run
   const { events } = timeline
   const marked = actions.filter(({ rank, at }) => rank >= Rank.Related && events[at] !== undefined)
   const byHost = groupBy(marked, ({ at }) => events[at]!.host)
   const lastAt = marked.at(-1)?.at ?? -1
   const isFault = ({ at, isRoutine }: Action): boolean =>
     !isRoutine && (events[at]?.kind === 'fault' || events[at]?.code === 'random-choice')
-  const needsAll = isMinimal === true || actions.filter(isFault).length <= FEW_FAULTS
+  const hasFew = actions.filter(isFault).length <= FEW_FAULTS
+  const needsAll = isMinimal === true || hasFew
+  const isVain = ({ at, step }: Action): boolean =>
+    !hasFew && isOnUnusedPath(events[at]!, run) && !isNeededFault(step, run)
   const isBetween = (host: string, at: number): boolean => (byHost.get(host)?.[0]?.at ?? Infinity) < at && at < lastAt
   const hasJustActed = (host: string, at: number): boolean =>
     byHost.get(host)?.some(one => one.at < at && events[at]!.time - one.step.time! < LATE_US) === true
@@ -157,6 +166,7 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
   }
   return actions.map(action => {
     const { at, rank } = action
+    if (isFault(action) && isVain(action)) return { ...action, isRoutine: true }
     if (isFault(action))
       return needsAll || hasHit(at)
         ? { ...action, rank: Math.max(rank, needsAll ? Rank.Required : Rank.Related) }

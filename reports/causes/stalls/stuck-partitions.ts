@@ -2,6 +2,7 @@
  * Explains why a service makes no progress, in the simulation or as real processes. For each partition with unread
  * records, it finds the record at which the consumer is stuck, and the reason.
  */
+import { hasConnectionFailed } from '../../story/service/lost-connections.ts'
 import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { databaseOn } from '../../../src/config/databases.ts'
@@ -77,7 +78,7 @@ function waitsAt(
 ): FoundCause[] {
   const attempts = attemptLog(context).attempts
   const waiting = attempts.findLast(one => {
-    if (one.end !== undefined || one.kind === 'send') return false
+    if (one.end !== undefined || one.kind === 'send' || hasConnectionFailed(one.query, context)) return false
     const read = context.reads.findLast(other => other.index < one.index && isSameProcess(other, one))
     const isOwn =
       one.ids.length > 0

@@ -25,6 +25,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
       errorName(event.errorCode),
     label: label(`retries ${partitionNameOf(event)}`, `retry ${event.attempt}`),
   }),
+  'client-send-called': ({ topics }) => unlisted(() => `calls send for ${shown(topics.join(', '))}`),
   'client-epoch-bump': ({ producerEpoch, reason }) => ({
     kind: 'retry',
     weight: 2,

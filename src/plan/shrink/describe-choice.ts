@@ -3,6 +3,7 @@
  * it affected, the value how.
  */
 import { apiName } from '../../kafka/protocol/api-keys.ts'
+import { CHUNK } from '../../simulator/api/network.ts'
 import { count } from '../../base/text/words.ts'
 import { INTERMITTENT_SITES, isIntermittentSite } from '../../config/intermittent-sites.ts'
 
@@ -60,6 +61,8 @@ function keptText(path: string, value: number): string {
 function frameName(api: string, nth: string): string {
   const apiKey = Number.parseInt(api, 10)
   if (apiKey === NO_API) return `the ${ordinal(nth)} handshake packet`
+  // The bytes of other protocols than Kafka's may be a request, a response, or a part of either.
+  if (apiKey === CHUNK) return `the ${ordinal(nth)} data packet`
   return `the ${ordinal(nth)} ${apiName(apiKey)} ${api.endsWith('.response') ? 'response' : 'request'}`
 }
 

@@ -11,6 +11,7 @@ describe('a random choice in words', () => {
     ],
     ['break:a>b:0:1', 1, 'the connection breaks at the 1st Produce request from a to b, which still arrives'],
     ['break:a>b:0:11', 0, 'the connection breaks at the 11th Produce request from a to b, which is lost'],
+    ['break:postgres>b:125:5', 0, 'the connection breaks at the 5th data packet from postgres to b, which is lost'],
     ['lost:a>b:0:22', 1, 'the 22nd Produce request from a to b is lost with its connection, and all after it'],
     ['late:a>b:0:112', 40, 'the 112th Produce request from a to b outlives its connection and is 40 us late'],
     [

@@ -287,7 +287,7 @@ it('names the statement that has ended the work, and not an earlier read that di
   const serial = (): Step[] => [...begins(A, 1), [A, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
   const { story } = explain(missing(FIRST, 'table mails'), begins(A, 0), serial)
   expect(story.find(({ isDecisive }) => isDecisive)!.text).toMatch(/UPDATE jobs.*changes no row.*it takes effect/)
-  expect(story.at(-1)!.text).toMatch(/^Only in a serial run.*INSERT INTO mails/)
+  expect(story.at(-1)!.text).toMatch(/^No process runs `INSERT INTO mails.* In a serial run without faults, one does/)
 })
 
 describe('a guard without an id, in a batch of two records', () => {

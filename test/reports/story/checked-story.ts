@@ -91,7 +91,9 @@ function untruthsOf({ text, time, event: index, end, isAdded }: StoryStep, event
     [error === null || text.includes(error.split(' ', 1)[0]!), `The outcome is the error ${error}`],
     [error === null || !/which changes|takes effect/.test(text), 'A failed request has no effect'],
     [
-      event.code !== 'service-queried' || response !== undefined || /no response|is held up/.test(text),
+      event.code !== 'service-queried' ||
+        response !== undefined ||
+        /no response|is held up|ECONNRESET|ETIMEDOUT/.test(text),
       'There is no response',
     ],
     [

@@ -236,7 +236,7 @@ describe('the story of a service', () => {
     const lines = linesOf(run.commit(2_000_000, A, 5, null))
     expect(lines.length).toBeLessThanOrEqual(MAX_STORY_STEPS)
     expect(lines.filter(line => line.startsWith('>'))).toHaveLength(2)
-    expect(lines.at(-1)).toBe(`  ${62 - (lines.length - 1)} more steps are left out.`)
+    expect(lines.at(-1)).toBe(`  This list leaves out ${63 - lines.length} steps before, between or after those above.`)
   })
 
   it.each<[Observation, string]>([

@@ -245,7 +245,7 @@ it('a call with the idempotency key of another record is lost, unless its sink i
     ),
   ).toMatchObject({
     outcome: 'never-handled',
-    evidence: { id: idOf(5), accept: `'${sink}': { optional: true }` },
+    evidence: { id: idOf(5), sameKeyAs: idOf(0), accept: `'${sink}': { optional: true }` },
   })
   expect(await outcomeOf({ ...charges(n => n % 5), sinks: { [sink]: { optional: true } } }, SIX)).toBe('valid')
 })

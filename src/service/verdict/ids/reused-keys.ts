@@ -20,14 +20,21 @@ export function reusedKeyFindings({ run, steps, sinks }: CheckedRun): readonly U
       const { optional, allowed } = sinks.of(sink)
       const isIgnored = (call: SideEffect): boolean => hasKey(call) && !ownersOf(call).includes(step.id)
       if (optional || allowed.includes('never-handled') || !calls.every(isIgnored)) return []
-      const [owner = 'another call'] = ownersOf(calls[0]!)
+      const [owner] = ownersOf(calls[0]!)
       return {
         anomaly: 'never-handled',
-        title: `${subjectOf(step)} has no effect at ${withoutCredentials(sink)}: its call has the idempotency key of ${owner}.`,
+        title:
+          `${subjectOf(step)} has no effect at ${withoutCredentials(sink)}: its call has the idempotency key of ` +
+          `${owner ?? 'another call'}.`,
         because:
           'A host ignores a call whose key it has seen, so derive the key from the id of the input. If only the first ' +
           'call should count, `optional` declares that, and hides any input that the service drops there without faults.',
-        evidence: { id: step.id, missed: [sink], accept: sinks.line(sink, { optional: true }) },
+        evidence: {
+          id: step.id,
+          missed: [sink],
+          ...(owner !== undefined && { sameKeyAs: owner }),
+          accept: sinks.line(sink, { optional: true }),
+        },
       }
     }),
   )

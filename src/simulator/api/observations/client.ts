@@ -10,6 +10,8 @@ export type ClientObservation =
       readonly baseSequence: number
       readonly attempt: number
     }
+  /** The user's code calls `send`, whose request may leave later. Only with a trace. */
+  | { readonly kind: 'client-send-called'; readonly topics: readonly string[] }
   | {
       readonly kind: 'client-epoch-bump'
       readonly producerId: number

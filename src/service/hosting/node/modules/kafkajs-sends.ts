@@ -1,7 +1,7 @@
 /**
  * Detects when a `send()` of kafkajs resolves although some of its records were never acknowledged, or has records
  * acknowledged twice. On the wire these look like an error that the service swallowed and like a second `send()`, so
- * only the library can show the difference. Nor does the wire show when a `send()` gives up and throws. Hooks are
+ * only the library can show the difference. Nor does the wire show when a `send()` is called, or throws. Hooks are
  * patched into its source, because wrapping its promise would change stack traces and the order of promise jobs.
  */
 import { withSlashes } from '../../../../base/files/native-path.ts'
@@ -27,7 +27,10 @@ const LONGEST_ERROR = 200
 export function withObservedSends(file: string, source: string, packages: Packages): string {
   const sends = `require('${SENDS_MODULE}')`
   if (CALLER.test(withSlashes(file)))
-    return source.replace(CALL, `try { $& } catch (error) { ${sends}.threw($1, error); throw error }`)
+    return source.replace(
+      CALL,
+      `${sends}.called($1); try { $& } catch (error) { ${sends}.threw($1, error); throw error }`,
+    )
   if (
     !FILE.test(withSlashes(file)) ||
     ![REQUESTS, ACKNOWLEDGED, RESOLVES, PARAMETER].every(text => source.includes(text))
@@ -66,6 +69,10 @@ export class KafkajsSends {
 
   constructor(env: Env) {
     this.env = env
+  }
+
+  called(send: Send): void {
+    if (this.env.isTraced) this.env.observe({ kind: 'client-send-called', topics: send.map(({ topic }) => topic) })
   }
 
   requests(send: Send, request: Request): void {
