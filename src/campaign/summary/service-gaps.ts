@@ -66,7 +66,7 @@ export function gapsOf(name: string, outcome: CampaignOutcome): readonly Fact[] 
       isWhole ? outcome.totals.trials : undefined,
       named,
     ),
-    ...(conditions === undefined ? [] : furtherGaps(conditions, isReal, named)),
+    ...(conditions === undefined ? [] : furtherGaps(conditions, named)),
   ]
 }
 
@@ -148,7 +148,7 @@ function inputOf([first, ...others]: readonly string[]): string {
 }
 
 /** The conditions, inputs and error paths that a campaign tries beyond what the definition states. */
-function furtherGaps(totals: ConditionTotals, isReal: boolean, named: NameSetting): Fact[] {
+function furtherGaps(totals: ConditionTotals, named: NameSetting): Fact[] {
   const { unstatedUpdates = [], untriedVariants = [], droppedVariants = {}, undecided = {}, gaps = [] } = totals
   // A service is right to reject an invented sequence or pair, so only the table of conditions lists that.
   const dropped = Object.keys(droppedVariants).filter(name => name !== SEQUENCES && !isCollisions(name))
@@ -162,9 +162,8 @@ function furtherGaps(totals: ConditionTotals, isReal: boolean, named: NameSettin
   const open = Object.keys(undecided)
   const namesOf = (some: typeof gaps): string[] => some.map(({ name }) => name)
   const withoutVerdict = (list: string): string => `${list}, without a verdict`
-  const forConditions = isReal ? `use ${named('conditions')}` : `raise ${named('seeds')}`
   return [
-    ...gap(untriedConditions(totals), list => `conditions ${list}`, forConditions),
+    ...gap(untriedConditions(totals), list => `conditions ${list}`, `use ${named('conditions')}`),
     // Under `--conditions`, such a run is a trial of its own, which prints the code of its reason and a replay.
     ...gap(open, withoutVerdict, `run with ${named('conditions', open[0])} to see what to correct`),
     ...gap(namesOf(unknown), withoutVerdict, `${unknown[0]?.command ?? unknown[0]?.reason}`, MAX_NAMED),
