@@ -86,6 +86,9 @@ it('says why a failure has no entry, and that an entry may not suffice', () => {
   // A built-in workload has no definition.
   expect(lines({ anomaly: 'no-progress' })).toEqual([])
   expect(lines({ anomaly: 'lost', entries: ['{}'] })[0]).toContain('further failures may then show')
+  const entries = ["{ anomaly: 'lost', cause: 'stale-cache' }"]
+  expect(lines({ entries }).at(-1)).toContain('need not be the mistake')
+  expect(lines({ entries, causes: [{ code: 'stale-cache' }] }).at(-1)).toContain(entries[0])
 })
 
 it('shows a simulated experiment that has failed as expected', () => {

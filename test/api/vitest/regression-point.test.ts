@@ -30,6 +30,7 @@ const mailerWith = (MISTAKE: string, feeds = ['orders']) =>
     env: { MISTAKE, MAIL_URL: 'http://mail.example.com' },
     feeds: feeds.map(name => ({ name })),
     records: [6, 6],
+    sinks: { 'host mail.example.com': {} },
   })
 const fixed = mailerWith('')
 const faulty = mailerWith('gives-up')

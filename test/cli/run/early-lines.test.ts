@@ -73,6 +73,7 @@ describe('a simulated service that gives up a call', LONG, () => {
     feeds: [{ name: 'orders' }],
     instances: 1,
     records: [60, 60] as const,
+    sinks: { 'host mail.example.com': {} },
   }
 
   /** @param source runs first in the main thread, where `interrupt()` sends a Ctrl-C */

@@ -67,6 +67,7 @@ const WITH_MISTAKE: Readonly<Record<string, Definition>> = {
         value: id => ({ id: `id-${id}`, type: ['charged', 'refunded', 'disputed'][id % 3], cents: 12 }),
       },
     ],
+    sinks: { 'table refunds': {}, 'table disputes': {}, 'table charges': {} },
   },
   'retry-topic': {
     env,
@@ -75,6 +76,7 @@ const WITH_MISTAKE: Readonly<Record<string, Definition>> = {
       { name: 'bookings-retry', value: id => ({ bookingId: `booking-${id}`, nights: 12 }) },
     ],
     writes: [{ name: 'bookings-retry' }],
+    sinks: { 'topic bookings-retry': { role: 'bookkeeping' } },
   },
   'stays-pending': { env, feeds: [{ name: 'applications', value: id => ({ applicationId: `application-${id}` }) }] },
   'stock-after-marker': {

@@ -33,6 +33,7 @@ it('shows the response of another host, without secrets', LONG, async () => {
     name: 'mailer',
     entry: '../../service/programs/mailer.cjs',
     env: { MAIL_URL: 'http://mail.test' },
+    sinks: { 'host mail.test': {} },
     feeds: [{ name: 'orders', partitions: 1 }],
     responses: { 'mail.test': { state: 'queued', account: 'DUMMY-of-env', access_token: 'DUMMY7Qz81kX' } },
   })

@@ -26,7 +26,8 @@ import { ofService, ofSimulated } from '../../workloads/of-kind.ts'
 afterAll(removeFolders)
 
 const FEED = { name: 'orders', value: (id: number) => ({ id }) }
-const SINKS = { 'topic retry': { role: 'bookkeeping' }, 'topic dead': { role: 'dead-letter' } } as const
+const RESULT = { 'host shop.test': {} }
+const SINKS = { ...RESULT, 'topic retry': { role: 'bookkeeping' }, 'topic dead': { role: 'dead-letter' } } as const
 
 const retrier = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
   defineService({
@@ -79,7 +80,7 @@ it('finds a lost dead letter of a slow service, which reads the broken records a
 })
 
 it('reports only a risk, with its story, if the definition does not name the sink', LONG, async () => {
-  const workload = retrier('unawaited retry', { sinks: {} })
+  const workload = retrier('unawaited retry', { sinks: RESULT })
   const { verdict, conditions } = await trial(1, workload)
   expect([verdict, conditions?.risks[0]?.anomaly]).toEqual(['valid', 'never-handled'])
   const found = {

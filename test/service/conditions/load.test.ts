@@ -35,7 +35,7 @@ const sessions = (MISTAKE: string, { env, ...options }: Options = {}) =>
     feeds: [FEED],
     records: [4, 4],
     instances: 1,
-    sinks: {},
+    sinks: { 'host live.example.com': {} },
     env: { KAFKA_BROKERS: '{kafka}', MISTAKE, ...env },
     ...options,
   })

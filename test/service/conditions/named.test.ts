@@ -13,7 +13,7 @@ const sessions = (options: Partial<ServiceOptions> = {}) =>
     feeds: [{ name: 'events', value: id => ({ id }) }],
     records: [4, 4],
     instances: 1,
-    sinks: {},
+    sinks: { 'host live.example.com': {} },
     env: { KAFKA_BROKERS: '{kafka}', MISTAKE: 'none', TIMEOUT_MS: '400' },
     ...options,
   })

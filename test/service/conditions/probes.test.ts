@@ -26,7 +26,7 @@ const sessions = (more: Partial<ServiceOptions>) =>
     feeds: [{ name: 'events', value: (id: number) => ({ id, user: `user-${id}` }), vary: true }],
     records: [4, 4],
     instances: 1,
-    sinks: {},
+    sinks: { 'host live.example.com': {} },
     env: { KAFKA_BROKERS: '{kafka}', MISTAKE: 'first-page' },
     ...more,
   })

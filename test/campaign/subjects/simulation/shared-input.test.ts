@@ -24,6 +24,7 @@ const service = (more: object = {}) =>
     entry: '../../../service/programs/retrier.cjs',
     feeds: [{ name: 'orders', value: id => ({ id }) }],
     env: { KAFKA_BROKERS: '{kafka}' },
+    sinks: { 'host shop.test': {} },
     ...more,
   })
 

@@ -24,6 +24,7 @@ function run(given: Partial<ServiceDefinition>) {
     restart: 'never',
     feeds: [{ name: 'steps', partitions: 1 }],
     postgres: { migrations: 'create table parcels (parcel text primary key, step int)' },
+    sinks: { 'table parcels': {} },
     ...given,
   })
   return runTrial(baselinePlan(workload, 3), workload)

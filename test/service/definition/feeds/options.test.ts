@@ -20,7 +20,8 @@ const STEPS = { name: 'steps', partitions: 1 }
 function trialOf(moods: string, given: Partial<ServiceDefinition> = {}, broken?: BrokenKind) {
   const env = { ...given.env, MOODS: moods }
   const fixed = { name: 'parcels', entry: '../../programs/parcels.cjs', instances: 1, feeds: [STEPS] }
-  const workload = defineService({ ...fixed, records: [3, 3], ...given, env })
+  const sinks = { [given.env?.['STORE'] ? 'table parcels' : 'host depot.example']: {} }
+  const workload = defineService({ ...fixed, records: [3, 3], sinks, ...given, env })
   const base = baselinePlan(workload, 3)
   const sends = base.operations.filter(({ f }) => f === 'send')
   const late = given.lateTopics && { topic: 'steps-late', feedIndex: 1, at: 4_000_000 }

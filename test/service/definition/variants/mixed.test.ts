@@ -54,7 +54,8 @@ function accounts(KEEPS: keyof typeof SERVICES, MISTAKE = '', more: Partial<Serv
     ...('postgres' in own && { DATABASE_URL: '{postgres}' }),
     ...('redis' in own && { REDIS_URL: '{redis}' }),
   }
-  const sinks = 'postgres' in own ? { 'table accounts': {} } : {}
+  const hosts = { 'host crm.example.com': {}, ...(KEEPS === 'mirror' && { 'host search.example.com': {} }) }
+  const sinks = 'postgres' in own ? { 'table accounts': {} } : 'redis' in own ? {} : hosts
   const env = { KAFKA_BROKERS: '{kafka}', TOPIC: own.feeds[0]!.name, KEEPS, MISTAKE, ...urls }
   return defineService({ name: 'accounts', entry: '../../programs/accounts.cjs', env, sinks, ...own, ...more })
 }

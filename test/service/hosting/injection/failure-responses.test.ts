@@ -30,6 +30,7 @@ const poster = (MODE: string, more: Partial<ServiceOptions> = {}) =>
     feeds: [{ name: 'orders' }],
     records: [6, 6],
     outageMs: 2_000,
+    sinks: { 'host chat.example.com': {} },
     ...more,
   })
 

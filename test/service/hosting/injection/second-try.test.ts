@@ -50,6 +50,7 @@ describe('a fault that waits for a record that never comes', LONG, () => {
     entry: '../../programs/mailer.cjs',
     env: { MISTAKE: 'repeats', MAIL_URL: 'http://mail.example.com' },
     feeds: [{ name: 'orders' }],
+    sinks: { 'host mail.example.com': {} },
   })
 
   it.each([

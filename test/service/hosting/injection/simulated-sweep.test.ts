@@ -26,6 +26,7 @@ const fieldsOf = (MISTAKE: string, MAIL_URL = 'http://mail.example.com') => ({
   env: { MISTAKE, MAIL_URL },
   feeds: [{ name: 'orders' }],
   records: [6, 6] as const,
+  sinks: { 'host mail.example.com': {} },
 })
 const mailer = defineService(fieldsOf(''))
 const booker = defineService({

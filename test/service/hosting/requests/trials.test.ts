@@ -26,7 +26,10 @@ const service = (MODE: string, more: Partial<ServiceOptions> = {}): Workload =>
     records: [3, 3],
     ...more,
   })
-const TABLE = { postgres: { migrations: 'CREATE TABLE tickets (id int, sent boolean)' } }
+const TABLE = {
+  postgres: { migrations: 'CREATE TABLE tickets (id int, sent boolean)' },
+  sinks: { 'table tickets': {} },
+}
 
 /** Three requests, two seconds apart; the first is due before the service listens. */
 function planOf(workload: Workload, faults: readonly Fault[] = []): Plan {
