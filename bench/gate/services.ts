@@ -163,7 +163,7 @@ const WITHOUT_POSTGRES: readonly Described[] = [
   {
     name: 'sqlite',
     definition: { entry: `${TESTS}/keeper.cjs`, env: { STORE: 'sqlite' }, feeds: ORDERS },
-    printed: { instances: 1 },
+    printed: { instances: 1, sinks: { 'table orders in orders.db': {} } },
   },
   { name: 'uploader', definition: { entry: './programs/uploader.mjs', feeds: ORDERS } },
   {

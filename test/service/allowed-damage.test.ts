@@ -32,6 +32,7 @@ const notices = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
     instances: 1,
     records: [8, 8],
     ...more,
+    sinks: { 'host push.test': {}, ...more.sinks },
   })
 const REFUSED = [{ fault: 'refuse', point: 'before POST /push' }] as const
 

@@ -14,6 +14,7 @@ import { findingsOf, ticketJoin } from '../../ticket-join.ts'
 
 const TIMEOUTS = ['statement-timeout', 'lock-timeout']
 const OF_WRITE = ['deadlock', 'terminated', ...TIMEOUTS]
+const KEPT_IN: Readonly<Record<string, string>> = { http: 'host store.example', mongodb: 'collection orders' }
 const OF_PRODUCE = ['MESSAGE_TOO_LARGE', 'TOPIC_AUTHORIZATION_FAILED']
 
 it.each<[string, Partial<InjectionPoint> & { isFirst?: true }, readonly string[]]>([
@@ -83,6 +84,7 @@ it.each<[string, Partial<ServiceOptions>, readonly string[]]>([
     entry: '../../programs/keeper.cjs',
     feeds: [{ name: 'orders', partitions: 1 }],
     records: [6, 6],
+    sinks: { [KEPT_IN[STORE] ?? 'table orders']: {} },
     ...more,
     env: { STORE, ...more.env },
   })
