@@ -44,6 +44,12 @@ it('ignores the numbers and ids in the message of an entry', () => {
     expect(matches({ anomaly, message }, found!), message).toBe(true)
 })
 
+it('has no message for a title without words, and none of a nested record', () => {
+  const messageOf = (title: string) =>
+    statedEvidence({ anomaly: 'lost', title, isUsers: true } as Finding, [])[0]!.message
+  expect(['3 != 4', 'Bad {"to":"ann","a":{"b":{"c":1}}}'].map(messageOf)).toEqual([undefined, 'Bad *'])
+})
+
 it.each([
   ['Id 1 names mail-6 and mail-7.', 'Id * names mail-* and mail-*.', 'Id names mail- and mail-.'],
   ['Orders 1, 2, 3 lack {"id":4}', 'Orders *, lack *', 'Orders lack'],

@@ -11,12 +11,19 @@ const replaced = (text: string, by: string): string =>
 
 const hasLetter = (word: string): boolean => /\p{L}/u.test(word)
 
+function withoutObjects(text: string): string {
+  const shorter = text.replace(JSON_OBJECT, '*')
+  return shorter === text ? text : withoutObjects(shorter)
+}
+
 /** A sentence with `*` for its records, ids and numbers. A list of numbers keeps one, so its length does not count. */
 export const withStars = (text: string): string =>
-  replaced(text, '*')
+  replaced(withoutObjects(text), '*')
     .trim()
     .split(/\s+/)
-    .filter((word, index, words) => hasLetter(word) || index === 0 || hasLetter(words[index - 1]!))
+    .filter(
+      (word, index, words) => hasLetter(word) || (index === 0 ? words.some(hasLetter) : hasLetter(words[index - 1]!)),
+    )
     .join(' ')
 
 /** A sentence without the parts that differ between runs: records, ids, numbers, and repeated words around them. */
