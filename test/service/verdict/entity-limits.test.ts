@@ -9,7 +9,7 @@ import { type Delivery, type Handler, idOf, type Model, worstReportOf, upTo, ver
 const withoutIds = (entityOf: (n: number) => number, handle: Handler): Model => ({
   handle,
   sinks: { 'topic dlq': { role: 'dead-letter' } },
-  value: n => `${idOf(n)} in ${JSON.stringify({ account: entityOf(n), cents: 100 + n })}`,
+  value: n => JSON.stringify({ account: entityOf(n), cents: 100 + n }),
   origin: n => ({ isVaried: true, entity: entityOf(n), isUnnamed: true }),
 })
 /** Each entity has a step in both partitions, and nothing shows their order. */

@@ -146,7 +146,7 @@ function modelOf(given: Case): Model {
       flush(given, world)
       if (hasWaitedLong) relay(world)
     },
-    value: n => `${input === 'unnamed' ? `${idOf(n)} in ` : ''}${JSON.stringify(eventOf(given, n))}`,
+    value: n => JSON.stringify(eventOf(given, n)),
     origin(n) {
       const entity = entityOf(given, n)
       if (entity === undefined) return input !== 'given' && { isVaried: true }

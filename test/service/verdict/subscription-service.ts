@@ -206,7 +206,7 @@ function modelOf(service: Service, { period }: Run): Model {
     numbered: ['table ledger', 'table outbox'],
     source: n => sourceOf(service, n),
     hasRequests: n => isRequest(service, n),
-    value: n => `${isUnnamed(n) ? `${idOf(n)} in ` : ''}${JSON.stringify(eventOf(service, n).event)}`,
+    value: n => JSON.stringify(eventOf(service, n).event),
     origin(n) {
       const { entity } = eventOf(service, n)
       const earlier = upTo(n).findLast(other => eventOf(service, other).entity === entity)

@@ -46,7 +46,7 @@ function isSelected(feed: FedTopicDefinition, field: (typeof FIELDS)[number], st
   if (typeof selector !== 'function') return sample !== undefined && selector.includes(sample)
   // The function need not expect the broken records that a trial adds.
   if (record === undefined || checks !== 'all') return false
-  const text = record.value?.replace(`${id} in `, '') ?? null
+  const text = record.value ?? null
   try {
     return Boolean(selector({ key, value: text === null ? null : (jsonIn(text) ?? text), headers }))
   } catch (error) {

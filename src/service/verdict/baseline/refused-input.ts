@@ -80,7 +80,7 @@ function deadLetteredLine({ sample }: LocatedStep, ofSource: readonly LocatedSte
 /** Names a step that is a dead letter without faults, and the line that declares that. */
 export function deadLetterAdvice(step: LocatedStep, ofSource: readonly LocatedStep[]): string {
   const { id, record } = step
-  const value = record?.value ? `: ${shortened(record.value.replace(`${id} in `, ''), MAX_SHOWN_LENGTH)}` : ''
+  const value = record?.value ? `: ${shortened(record.value, MAX_SHOWN_LENGTH)}` : ''
   return record === undefined
     ? `One is request ${id}. If that is intended, give such requests an entry of their own with \`checked: false\``
     : `One is record ${id}${value}. If that is intended, select such records in their feed with \`${deadLetteredLine(step, ofSource)}\``

@@ -7,7 +7,9 @@ import { partitionName } from '../../../base/names/partition-name.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { selectionOf } from '../../definition/feeds/filtered.ts'
 import { isAccepted, routeNames } from '../../hosting/requests/http-messages.ts'
-import { FIRST_ID, idsOfLogged } from '../../side-effects.ts'
+import { decodeUtf8 } from '../../../base/text/utf8.ts'
+import { shownBytes } from '../../definition/feeds/encoded-ids.ts'
+import { FIRST_ID, idsIn, idsOfLogged } from '../../side-effects.ts'
 import { earlyRequests } from './early-requests.ts'
 import type { ObservedStep } from './observation.ts'
 import { FIRST_FINAL_ID } from '../../hosting/api/service-api.ts'
@@ -167,7 +169,7 @@ function loggedInput(log: Log, fed: ReadonlySet<string>) {
     for (const { id, offset, key, value = null, headers, record } of fed.has(topic) ? content : [])
       if (typeof id === 'number' && !records.has(FIRST_ID + id))
         records.set(FIRST_ID + id, {
-          record: { topic, partition, offset, value },
+          record: { topic, partition, offset, value: distinctText(value, record?.value, FIRST_ID + id) },
           key,
           headers,
           timestamp: record?.timestamp,
@@ -175,6 +177,12 @@ function loggedInput(log: Log, fed: ReadonlySet<string>) {
   }
   return records
 }
+
+/** UTF-8 gives one character for all invalid bytes, so two inputs that differ only in those would look equal. */
+const distinctText = (text: string | null, bytes: Uint8Array | null | undefined, id: number): string | null =>
+  bytes && text?.includes('\uFFFD') && text === decodeUtf8(bytes) && !idsIn(text).has(id)
+    ? shownBytes(bytes, () => false)
+    : text
 
 /**
  * Maps each id in a record before these offsets to the offset. The record may be input, or written by a service.

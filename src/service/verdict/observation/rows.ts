@@ -51,9 +51,8 @@ export function cellsOf({ row, fields }: SideEffect): Cells {
 }
 
 /** The values in a step's record or request, in the form that they would have in cells. */
-export function inputCells({ id, record, request }: ObservedStep): Cells {
-  // The drained log puts the id before a value that does not show it.
-  const value = record?.value?.replace(`${id} in `, '') ?? request?.body
+export function inputCells({ record, request }: ObservedStep): Cells {
+  const value = record?.value ?? request?.body
   return cellsOf({ sink: '', text: '', fields: { value } })
 }
 

@@ -28,7 +28,7 @@ const NINE = upTo(9)
 const TEN = upTo(10)
 
 const INPUT: Omit<Model, 'handle'> = {
-  value: n => `${idOf(n)} in ${JSON.stringify(userOf(n))}`,
+  value: n => JSON.stringify(userOf(n)),
   origin: n => isStep(n) && { isVaried: true, entity: entityOf(n), isUnnamed: true },
 }
 
