@@ -115,7 +115,7 @@ export function countsOf(outcome: CampaignOutcome): string {
 
 export function totalsOf(outcome: CampaignOutcome): string {
   const { totals, replayed = [] } = outcome
-  const earlier = replayed.length === 0 ? [] : [`${count(replayed.length, 'earlier failure')} recurred`]
+  const earlier = replayed.length === 0 ? [] : [`${count(replayed.length, 'earlier trial')} failed again`]
   if (outcome.ended === 'failures' && replayed.length > 0 && totals.trials === replayed.length)
     return `${earlier[0]}${timeOf(outcome)}; no new trial ran (-x N stops only after N failures)`
   const { length } = distinctRisks(outcome)
