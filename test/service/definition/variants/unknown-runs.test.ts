@@ -28,12 +28,13 @@ function run(MISTAKE: string, ids: readonly string[], scenario: string, more: ob
 
 it('does not pass a service that only sends an alert for a large amount that it loses', LONG, async () => {
   const scenario = 'refuse before POST /credits'
-  const undeclared = await run('alert', ['value.id'], scenario)
+  const result = { 'host pay.example.com': {} }
+  const undeclared = await run('alert', ['value.id'], scenario, { sinks: result })
   expect(undeclared.code).toBe(2)
   expect(JSON.parse(undeclared.stdout)).toMatchObject(unknownWith('large-amounts'))
   const withHost = scenario.replace('/', 'pay.example.com/')
   const declared = await run('alert', ['value.id', 'value.account', 'key'], withHost, {
-    sinks: { 'topic alerts': { role: 'bookkeeping' } },
+    sinks: { ...result, 'topic alerts': { role: 'bookkeeping' } },
   })
   expect(declared.code).toBe(1)
   expect(JSON.parse(declared.stdout)).toMatchObject({ failures: [{ anomaly: 'never-handled' }] })
@@ -44,7 +45,8 @@ it('does not pass a service that loses an update within a batch', LONG, async ()
     'CREATE TABLE seen (id INTEGER PRIMARY KEY); CREATE TABLE accounts (id TEXT PRIMARY KEY, cents INT)'
   const ids = ['value.id', 'value.account', 'key']
   const sqlite = { file: './ledger.db', migrations }
-  const { code, stdout } = await run('stale-batch', ids, 'kill before OffsetCommit', { sqlite })
+  const sinks = { 'table accounts': {}, 'table seen': {} }
+  const { code, stdout } = await run('stale-batch', ids, 'kill before OffsetCommit', { sqlite, sinks })
   expect(code).toBe(2)
   expect(JSON.parse(stdout)).toMatchObject(unknownWith('shared:value.account'))
 })
