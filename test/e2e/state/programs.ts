@@ -88,6 +88,7 @@ const WITH_MISTAKE: Readonly<Record<string, Definition>> = {
         seed: id => ({ stock: { sku: `sku-${id}`, on_hand: 1000 } }),
       },
     ],
+    sinks: { 'table movements': {}, 'table stock': {} },
   },
   'window-in-memory': {
     feeds: [
@@ -107,7 +108,7 @@ const WITHOUT_MISTAKE: Readonly<Record<string, Definition>> = {
       { name: 'readings', value: id => ({ readingId: `reading-${id}`, meter: `m${id % 3}`, units: 1 + (id % 97) }) },
     ],
     writes: [{ name: 'readings-dlq' }],
-    sinks: { 'topic readings-dlq': { role: 'dead-letter' } },
+    sinks: { 'table readings': {}, 'topic readings-dlq': { role: 'dead-letter' } },
   },
   'first-come': { feeds: [{ name: 'seat-requests', value: id => ({ requestId: `request-${id}` }) }] },
   'clock-windows': {
