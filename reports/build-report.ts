@@ -70,7 +70,7 @@ export interface ReportInput {
   readonly digests: { readonly events: string; readonly history: string }
   readonly firedFaults: readonly { readonly id: number; readonly text: string }[]
   readonly token: string | undefined
-  readonly reproduce: Pick<ReproduceSection, 'command' | 'vitest' | 'expect' | 'portableSeed'>
+  readonly reproduce: Pick<ReproduceSection, 'command' | 'vitest' | 'expect' | 'portableSeed' | 'seedWithOptions'>
   readonly build: string
   /** Number of runs of the plan that gave these digests. */
   readonly reproduced: number

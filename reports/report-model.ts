@@ -138,6 +138,8 @@ export interface ReproduceSection {
   readonly token: string | null
   /** Generates the trial on any machine, as it was before shrinking. Absent if the run did not come from a seed. */
   readonly portableSeed?: string
+  /** For a log: a shorter seed of that trial, and the options that it needs. Absent if the campaign had none. */
+  readonly seedWithOptions?: string
   readonly command: string
   readonly build: string
   readonly eventDigest: string

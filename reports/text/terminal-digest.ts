@@ -51,7 +51,7 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
     ...field('note', verdict.clusterNote),
     ...(isVerbose || word !== 'FAIL' ? field('note', ...(verdict.notes ?? [])) : []),
     ...field('warning', ...(verdict.warnings ?? [])),
-    ...field('seed', reproduce.portableSeed),
+    ...field('seed', reproduce.seedWithOptions ?? reproduce.portableSeed),
     ...closingLines(report, reproduce.command),
   ]
   return plainText(lines.join('\n'))

@@ -8,7 +8,7 @@ import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/text/words.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 import { reasonLine, type UnknownReason } from '../../checkers/verdict.ts'
-import { seedOf } from '../stored/seeds/portable-seed.ts'
+import { completeSeedOf, seedOf } from '../stored/seeds/portable-seed.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import type { KnownCause } from '../../checkers/known-source.ts'
 
@@ -145,8 +145,12 @@ export function othersOf({ others, unlisted = 0 }: DistinctFailure): string | un
 }
 
 /** The command for the seed of a failure, or else the seed, unless its text has that already. */
-export const seedLines = ({ seed, origin, seedCommand = seedOf({ seed, origin }), text }: DistinctFailure): string[] =>
-  text.includes(`  ${seedCommand}`) ? [] : [`  seed    ${seedCommand}`]
+export const seedLines = ({
+  seed,
+  origin,
+  seedCommand = completeSeedOf({ seed, origin }),
+  text,
+}: DistinctFailure): string[] => (text.includes(`  ${seedCommand}`) ? [] : [`  seed    ${seedCommand}`])
 
 /** The text of a failure, with its seed and the number of other trials that failed for the same reason. */
 export function failureText(failure: DistinctFailure): string {

@@ -32,7 +32,7 @@ import { supports } from '../config/service-runtimes.ts'
 import type { SubjectResult } from './subjects/core/subject.ts'
 import { checkedProperties, hasRunOwnCheck } from './checked-properties.ts'
 import { finalReports } from './reports/final-reports.ts'
-import { seedOf } from '../stored/seeds/portable-seed.ts'
+import { completeSeedOf } from '../stored/seeds/portable-seed.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
 import { turnsFor } from '../plan/sweep/sweep-turns.ts'
 import { hasCommand, isService } from '../config/workload-kind.ts'
@@ -150,7 +150,7 @@ export class CampaignRecord {
     ])
     if (summary.verdict === 'unknown') this.tellUnknown(withOrigin(record, this.request))
     if (nondeterminism !== undefined)
-      this.output.line(describeDifference(workload, seedOf(withOrigin(record, this.request)), nondeterminism))
+      this.output.line(describeDifference(workload, completeSeedOf(withOrigin(record, this.request)), nondeterminism))
     const how = { isRepeated, skipsWhatIf }
     if (failure !== undefined) this.pendingReports.push(this.keepFailing(record, 'failure', failure, how, reported))
     else if (clusterBug === undefined) this.keep(record)

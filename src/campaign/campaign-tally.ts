@@ -1,5 +1,5 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
-import { seedOf } from '../stored/seeds/portable-seed.ts'
+import { completeSeedOf } from '../stored/seeds/portable-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { ACCEPTED_DAMAGE, REJECTED_DAMAGE } from '../../workloads/user/damage/test-check.ts'
 import { NO_WRITE } from '../trial/coverage/acknowledged-writes.ts'
@@ -99,7 +99,7 @@ export class CampaignTally {
       this.atBounds.set(workload, (this.atBounds.get(workload) ?? 0) + 1)
     if (trial.hasEmptySweep) this.withEmptySweep.add(workload)
     if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
-    this.mistake ??= trial.mistake && { ...trial.mistake, seed: seedOf(trial) }
+    this.mistake ??= trial.mistake && { ...trial.mistake, seed: completeSeedOf(trial) }
     this.harnessError = strongest(
       this.harnessError,
       crash === undefined ? ExitCode.Valid : ExitCode.Internal,

@@ -3,7 +3,7 @@ import { basename, dirname, relative } from 'node:path'
 import { homeOf, seedCommand } from '../replay/reproduce-lines.ts'
 import { SeedLog } from '../replay/run-store/seed-log.ts'
 import { originOf } from '../replay/plan-of-origin.ts'
-import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
+import { shortestSeedOf } from '../stored/seeds/portable-seed.ts'
 import type { TrialListener } from './campaign-record.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'
@@ -46,7 +46,7 @@ export function seedLogger(
       const config = configFile && relative(out, configFile)
       // With its origin, a short seed needs no search, and outlasts a change of the code that gives another sweep.
       if (origin?.place !== undefined)
-        log.add({ seed: portableSeedOf(origin), workload, build, hasPassed, origin, config })
+        log.add({ seed: shortestSeedOf(origin), workload, build, hasPassed, origin, config })
       // The plan of a probe has a seed of its own.
       for (const name of new Set([seed, origin?.seed ?? seed]))
         log.add({

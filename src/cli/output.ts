@@ -70,6 +70,7 @@ export class CliOutput {
   readonly isCi = !['', '0', 'false'].includes(process.env['CI'] ?? '')
   /** The width of the terminal at which a person reads the output; undefined for pipes, files and CI. */
   readonly columns: number | undefined
+  readonly printedTokens = new Set<string>()
   private readonly color: string | undefined
   private readonly quiet: boolean
   private readonly showsProgress: boolean

@@ -23,12 +23,15 @@ export function replayCommand(run: Replayable, output: Reader): string {
   return trialCommand('replay', ...(shortArguments(run, output) ?? (token ? [token] : runArguments(report!))))
 }
 
+export const withReplayCommand = (text: string, run: Replayable, { columns }: Reader): string =>
+  columns === undefined ? text : withShortCommand(text, run)
+
 /** Shortens the replay command within a text. The flags after its token, such as `--config`, stay. */
-export function withReplayCommand(text: string, run: Replayable, output: Reader): string {
+export function withShortCommand(text: string, run: Replayable): string {
   const whole = ['replay', 'client']
     .map(name => `${commandName()} ${name} ${run.token}`)
     .find(one => text.includes(one))
-  const short = whole === undefined ? undefined : shortArguments(run, output)
+  const short = whole === undefined ? undefined : storedArguments(run)
   return whole && short ? text.replaceAll(whole, () => trialCommand('replay', ...short)) : text
 }
 
@@ -40,8 +43,11 @@ export function printTokenHint(run: Replayable, output: CliOutput): void {
 }
 
 /** The arguments that stand for the token; undefined if the reader gets the token itself. */
-function shortArguments({ token, report }: Replayable, { columns }: Reader): string[] | undefined {
-  if (columns === undefined || !token || !report) return undefined
+const shortArguments = (run: Replayable, { columns }: Reader): string[] | undefined =>
+  columns === undefined ? undefined : storedArguments(run)
+
+function storedArguments({ token, report }: Replayable): string[] | undefined {
+  if (!token || !report) return undefined
   return isToken(token) ? runArguments(report) : runArguments(report).with(0, shortIdOf(token))
 }
 

@@ -1,4 +1,5 @@
 /** The flags with which `trial replay` generates the trial of a seed that is not kept in this folder. */
+import { isDeepStrictEqual } from 'node:util'
 import type { Command } from 'commander'
 import { selectCheckers } from '../../checkers/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
@@ -9,9 +10,15 @@ import { originOf } from '../replay/plan-of-origin.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { UnusedOptions } from '../base/unused-options.ts'
 import { checkNamedConditions } from '../campaign/request/command-settings.ts'
-import { type GenerateFlags, generateOptionsOf, withDefaultConfiguration } from '../replay/generate-settings.ts'
+import {
+  type GenerateFlags,
+  generateOptionsOf,
+  knownIssueIds,
+  withDefaultConfiguration,
+} from '../replay/generate-settings.ts'
 import type { GivenOptions } from '../campaign/replay/find-origin.ts'
-import { optionsOfFlags } from '../replay/seed-settings.ts'
+import type { RunSource } from '../campaign/replay/find-target.ts'
+import { optionsOfFlags, settingsOfOptions } from '../replay/seed-settings.ts'
 import { supports } from '../config/service-runtimes.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
@@ -55,11 +62,23 @@ export const besideShortSeed: UnusedOptions = {
   isRefused: true,
 }
 
-/** `--fix` may be a flag of the campaign, or may ask for a replay with that fix. */
+/** The fixes of the campaign stand together as they were printed. Any before or after them are for this replay. */
 export const optionsBesideSeed =
   (flags: SeedFlags): GivenOptions =>
-  async workload =>
-    [{ ...flags, fix: [] }, flags].map(one => optionsOfFlags(one, workload))
+  async workload => {
+    const fixes = knownIssueIds(flags.fix ?? [])
+    const parts = fixes.flatMap((_, first) => fixes.slice(first).map((_, more) => fixes.slice(first, first + more + 1)))
+    return [[], ...parts].map(fix => optionsOfFlags({ ...flags, fix }, workload))
+  }
+
+/** Whether a log has the seed, from a campaign that had these flags. */
+export async function isLoggedWith(flags: SeedFlags, { source, workloads }: RunSource): Promise<boolean> {
+  const origin = typeof source === 'string' || 'short' in source ? undefined : source.origin
+  const workload = workloads.find(({ name }) => name === origin?.workload)
+  if (workload === undefined) return false
+  const given = await optionsBesideSeed(flags)(workload)
+  return given.some(options => isDeepStrictEqual(settingsOfOptions(options, workload), origin?.place?.settings))
+}
 
 /** @throws TrialError('usage' | 'config') */
 export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonly Workload[]): SeedOrigin {

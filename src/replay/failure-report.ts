@@ -37,7 +37,7 @@ import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { withControls } from '../trial/explain/cause-controls.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
-import { type Home, homeOf, pinned, reproduceLines, seedWithOptions } from './reproduce-lines.ts'
+import { type Home, homeOf, pinned, reproduceLines, seedFields } from './reproduce-lines.ts'
 import { damageIn, limitFor, riskFinding } from '../trial/users/damage-risks.ts'
 import { notesOf, noteTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
@@ -294,7 +294,7 @@ function reproduceSection({ plan, token, file, origin }: ReportRequest, home: Ho
   const expect = pinned(finding, plan, home)
   return {
     expect,
-    ...(origin && { portableSeed: seedWithOptions(origin, home) }),
+    ...(origin && seedFields(origin, home)),
     ...reproduceLines({ home, origin, file, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
   }
 }

@@ -14,7 +14,7 @@ import { flagsBeside, seedArguments, settingsBeside } from './seed-arguments.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { pathHere, quote, trialCommand } from './shell-command.ts'
 import { testCommand } from './test-command.ts'
-import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
+import { portableSeedOf, shortestSeedOf } from '../stored/seeds/portable-seed.ts'
 
 /** Windows allows 8 191 characters in a command line, and Linux 131 071 in an argument. */
 const FITS_ANYWHERE = 8_000
@@ -72,7 +72,7 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
   // Unlike a path, the seed also works on another machine. On this one it leads to the plan file.
   const bySeed = origin === undefined || isPortable ? undefined : seedCommand(origin, home)
   if (target === undefined && home === 'test' && origin !== undefined)
-    return reproduceLines({ ...run, target: portableSeedOf(origin) })
+    return reproduceLines({ ...run, target: shortestSeedOf(origin) })
   if (target === undefined)
     return { command: bySeed ?? 'repeat this run with a report, whose folder gets the plan as a file', vitest: '' }
   const name = isToken(target) || isExperimentToken(target) ? target : pathHere(target)
@@ -95,10 +95,16 @@ export const regressionsOption = (name: string): string => `regressions: [${inCo
 
 /** A portable seed with the options of its campaign: as flags, or as those of `runTrials` if a test has the workload. */
 export function seedWithOptions(origin: SeedOrigin, home: Home): string {
-  const seed = portableSeedOf(origin)
+  const seed = shortestSeedOf(origin)
   if (home !== 'test' && testOf(home) === undefined) return [seed, ...flagsBeside(origin).map(quote)].join(' ')
   const options = Object.entries(settingsBeside(origin)).map(([name, value]) => `${name}: ${optionValue(name, value)}`)
   return options.length === 0 ? seed : `${seed} with { ${options.join(', ')} }`
+}
+
+export function seedFields(origin: SeedOrigin, home: Home): Pick<ReproduceSection, 'portableSeed' | 'seedWithOptions'> {
+  const portableSeed = portableSeedOf(origin)
+  const printed = seedWithOptions(origin, home)
+  return { portableSeed, ...(printed !== portableSeed && { seedWithOptions: printed }) }
 }
 
 function optionValue(name: string, value: string | boolean): string {
@@ -114,10 +120,10 @@ function optionValue(name: string, value: string | boolean): string {
 export function seedCommand(origin: SeedOrigin, home: Home, isUntested = false): string | undefined {
   if (home === 'test') return undefined
   const test = testOf(home)
-  if (test !== undefined) return testCommand(test, portableSeedOf(origin))
+  if (test !== undefined) return testCommand(test, shortestSeedOf(origin))
   return trialCommand(
     'replay',
-    ...(isUntested ? [portableSeedOf(origin), ...flagsBeside(origin)] : seedArguments(origin)),
+    ...(isUntested ? [shortestSeedOf(origin), ...flagsBeside(origin)] : seedArguments(origin)),
     ...configFlags(home),
   )
 }

@@ -44,6 +44,7 @@ const verdictSchema = z.object({
 const reproduceSchema = z.object({
   token: nullOr(string),
   portableSeed: optionalText,
+  seedWithOptions: optionalText,
   command: string,
   build: string,
   eventDigest: string,

@@ -56,6 +56,17 @@ describe('move-leader', () => {
     expect(world.configChanges).toEqual([`controller-101: t-0 on ${order}`])
   })
 
+  it.each([
+    ['broker-1', 't', SKIPPED.noFollower],
+    ['broker-1', 'other', SKIPPED.leadsNone],
+    ['broker-2', 't', SKIPPED.leadsNone],
+  ])('says why nothing moves away from %s for the topic %s', (host, topic, why) => {
+    const world = started(fault({ kind: 'move-leader', target: at(host), scope: 'away', topic }))
+    world.partition({ leader: 1, isr: [1] })
+    world.run(1)
+    expect(world.nemesis.skipped).toEqual([{ id: 0, why }])
+  })
+
   it('elects no replica outside the ISR', () => {
     const world = started(fault(move('out-of-isr')))
     world.partition({ isr: [1, 2] })

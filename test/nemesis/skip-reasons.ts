@@ -6,6 +6,8 @@ export const SKIPPED = {
   nothingStored: 'nothing is stored there yet',
   oneLogDirectory: 'it has no second log directory',
   notInSync: 'it is not an in-sync follower',
+  noFollower: 'it has no in-sync follower',
+  leadsNone: 'it leads no such partition',
   noPath: 'no such path now',
   noTarget: 'no such target now',
   noVoter: 'no such voter now',

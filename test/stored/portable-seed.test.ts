@@ -112,7 +112,11 @@ it('unknown trials print seeds and a token that repeat them, and share one repor
   expect(reports.map(file => JSON.parse(readFileSync(`${out}/${file}`, 'utf8')))).toMatchObject([
     {
       verdict: { badge: 'UNKNOWN' },
-      reproduce: { portableSeed: expect.stringContaining(`${names[0]} with {`), token: names[2] },
+      reproduce: {
+        portableSeed: expect.stringMatching(/^\w+_s2\w+$/),
+        seedWithOptions: expect.stringContaining(`${names[0]} with {`),
+        token: names[2],
+      },
     },
   ])
 })

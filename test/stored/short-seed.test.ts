@@ -5,13 +5,16 @@ import { baseSeedOf } from '../../src/campaign/request/campaign-settings.ts'
 import { generateOptionsOf } from '../../src/replay/generate-settings.ts'
 import { createTrialRunner } from '../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { originOfRun } from '../../src/campaign/subjects/simulation/run-origin.ts'
+import { originOfShortSeed } from '../../src/campaign/replay/find-origin.ts'
+import { isLoggedWith, optionsBesideSeed } from '../../src/cli/seed-flags.ts'
+import { seedOfOrigin } from '../../src/replay/run-store/find-seed.ts'
 import { defineService, defineWorkload } from '../../src/index.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { intactWords } from '../../src/replay/intact-words.ts'
 import { optionsOfFlags } from '../../src/replay/seed-settings.ts'
 import { seedWithOptions } from '../../src/replay/reproduce-lines.ts'
 import { OtherOptions, UnknownWorkload } from '../../src/replay/reproduction.ts'
-import { originIn, portableSeedOf } from '../../src/stored/seeds/portable-seed.ts'
+import { originIn, portableSeedOf, shortestSeedOf } from '../../src/stored/seeds/portable-seed.ts'
 import type { SeedOrigin } from '../../src/stored/seeds/seed-origin.ts'
 import { shortSeedIn, workloadBitsOf } from '../../src/stored/seeds/short-seed.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
@@ -42,12 +45,12 @@ it.each([
   ['0123456789abcdef0123456789abcdef01234567', 5, {}],
 ])('gives trial %#, with its options, where no file has it', async (baseSeed, index, flags) => {
   const origin = originAt(baseSeed, index, flags)
-  expect(await originOfSeed(portableSeedOf(origin), BUILT_IN_WORKLOADS, flags)).toEqual({ ...origin, planBits: 0 })
+  expect(await originOfSeed(shortestSeedOf(origin), BUILT_IN_WORKLOADS, flags)).toEqual({ ...origin, planBits: 0 })
 })
 
 it('has its options beside it, and is refused without them or with others', async () => {
   const origin = originAt('a', 5, { faults: 'crash,kill', brokers: '1', simTime: '2s', beyondBudget: true })
-  const seed = portableSeedOf(origin)
+  const seed = shortestSeedOf(origin)
   expect(seed.length).toBeLessThanOrEqual(24)
   expect(seedWithOptions(origin, 'package')).toBe(
     `${seed} --beyond-budget --brokers 1 --sim-time 2000ms --faults crash,kill`,
@@ -57,6 +60,29 @@ it('has its options beside it, and is refused without them or with others', asyn
   )
   for (const flags of [{}, { brokers: '1' }])
     await expect(originOfSeed(seed, BUILT_IN_WORKLOADS, flags)).rejects.toThrow(OtherOptions)
+})
+
+it('is a longer word that needs no options, where it stands by itself', async () => {
+  const { place, ...origin } = originAt('a', 5, { faults: 'crash', brokers: '1' })
+  const seed = portableSeedOf({ ...origin, place: place! })
+  expect(await originOfSeed(seed, BUILT_IN_WORKLOADS)).toEqual({ ...origin, planBits: 0 })
+})
+
+it.each([
+  [['KAFKA-14359', 'KAFKA-17754'], 'KAFKA-14359'],
+  [['KAFKA-14359', 'KAFKA-17754'], 'KAFKA-17754'],
+])('takes the fixes %j for a replay, if its campaign had %s', async (fix, ofCampaign) => {
+  const origin = originAt('a', 5, { fix: [ofCampaign] })
+  const word = shortestSeedOf(origin)
+  const found = await originOfShortSeed(word, shortSeedIn(word)!, BUILT_IN_WORKLOADS, optionsBesideSeed({ fix }))
+  expect(found.options.fixes).toEqual([ofCampaign])
+})
+
+it('keeps its logged origin with the flags of its campaign, and with no others', async () => {
+  const flags = { faults: 'crash', brokers: '1' }
+  const logged = { source: seedOfOrigin(originAt('a', 5, flags)), workloads: BUILT_IN_WORKLOADS }
+  expect(await isLoggedWith(flags, logged)).toBe(true)
+  expect(await isLoggedWith({ ...flags, brokers: '2' }, logged)).toBe(false)
 })
 
 it("finds a user's workload whose name has the hash of a built-in one, which refuses a scenario", LONG, async () => {
@@ -77,7 +103,7 @@ it("finds a user's workload whose name has the hash of a built-in one, which ref
     onExecution() {},
   })
   await runTrial({ index: 0, seed: trialSeed('a', 0), workload: workload.name })
-  const found = await originOfSeed(portableSeedOf(origins[0]!), [...BUILT_IN_WORKLOADS, workload], flags)
+  const found = await originOfSeed(shortestSeedOf(origins[0]!), [...BUILT_IN_WORKLOADS, workload], flags)
   expect(found).toEqual({ ...origins[0], planBits: 0 })
 })
 

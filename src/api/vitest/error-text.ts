@@ -10,7 +10,7 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { isMinor } from '../../campaign/subjects/simulation/simulated-subject.ts'
 import { statsLines } from '../../history/operation-stats.ts'
-import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { seedOfUnknown } from '../../campaign/print-unknown.ts'
 import { keepLine } from './keep-line.ts'
 import type { TestOutput } from './test-output.ts'
 import { expiredLines, proposedLines } from '../../campaign/summary/expected-lines.ts'
@@ -49,11 +49,11 @@ const operationTexts = ({ workloads }: CampaignOutcome): string[] =>
 export function unknownLines({ unknownTrials: [first, ...others], totals }: CampaignOutcome): string[] {
   if (first === undefined) return []
   return [
-    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${seedOf(first)}: ${reasonLine(first)}`,
+    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${seedOfUnknown(first)}: ${reasonLine(first)}`,
     ...field('report', first.report),
     ...field('replay', first.command),
     // The trial is not shrunk, so its token may be very long.
     ...(first.report === undefined ? [] : keepLine(first)),
-    ...field('others', others.slice(0, MAX_OTHERS).map(seedOf).join(', ')),
+    ...field('others', others.slice(0, MAX_OTHERS).map(seedOfUnknown).join(', ')),
   ]
 }

@@ -14,7 +14,7 @@ import { WorkerPool } from '../../campaign/subjects/simulation/executors/worker-
 import type { SimulatedOptions } from '../../campaign/subjects/simulation/options.ts'
 import { type SharedService, shareService } from '../../service/hosting/workload/portable-service.ts'
 import { supports } from '../../config/service-runtimes.ts'
-import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { completeSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { guardThread } from '../../campaign/subjects/core/loop-guard.ts'
 import { watchProcessEnd } from './process-end.ts'
 import { ProcessorShare } from '../../campaign/subjects/simulation/executors/processor-share.ts'
@@ -59,7 +59,7 @@ function inTestThread({ workloads }: CampaignRequest): Executor {
     const { name } = workloads[0]!
     const guards = [guardThread(), watchProcessEnd()]
     const execute = inProcessExecutor(workloads, (job, origin) => {
-      for (const guard of guards) guard.begins(`seed ${seedOf({ ...job, origin })} of ${name}`)
+      for (const guard of guards) guard.begins(`seed ${completeSeedOf({ ...job, origin })} of ${name}`)
     })
     await execute(...given).finally(() => {
       for (const guard of guards) guard.end()

@@ -10,7 +10,7 @@ import type { TrialSummary } from './trial-summary.ts'
 import { addCodeCounts, type CodeCounts } from '../../base/runtime/code-counts.ts'
 import { type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
 import { addStats, type OperationStats } from '../../history/operation-stats.ts'
-import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { completeSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { hasFailedAsExpected } from '../../trial/expected/expected-marks.ts'
 
 /** The sums over all trials of a campaign, which `runTrials` returns. */
@@ -98,7 +98,7 @@ export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): 
   if (summary.damage !== undefined) totals.damage = worstDamage(totals.damage, summary.damage)
   if (summary.code !== undefined) totals.code = addCodeCounts(totals.code, summary.code)
   if (summary.notes !== undefined)
-    totals.notes = addNotes(totals.notes, summary.notes, summary.seed, summary.origin && seedOf(summary))
+    totals.notes = addNotes(totals.notes, summary.notes, summary.seed, summary.origin && completeSeedOf(summary))
 }
 
 /** True if no trial of a service has failed, and no record has had a side effect in any. */

@@ -30,6 +30,7 @@ import { isLook, type ReplayFlags, showReplay } from '../replay/show-replay.ts'
 import { withReporters } from '../reporters/reporter-option.ts'
 import {
   besideShortSeed,
+  isLoggedWith,
   optionsBesideSeed,
   originOfFlags,
   type SeedFlags,
@@ -106,10 +107,10 @@ export function defineReplay(command: Command): void {
         return runInTest(ofTest, { isExact: flags.exact === true, inspectBrk: flags.inspectBrk }, output)
       }
       const named = await (isGenerated ? findGenerated : findRun)(input, flags, output)
-      const endProgress = showBaseline(output)
       // A log here may have the seed, but flags that contradict it must not be ignored.
       const hasOptions = takesOptions && givenFlags(command).some(flag => ofSeed.flags.includes(flag))
-      const source = hasOptions ? { word: input, short } : named.source
+      const source = hasOptions && !(await isLoggedWith(flags, named)) ? { word: input, short } : named.source
+      const endProgress = showBaseline(output)
       const target = await findTarget({ ...named, source, options: optionsBesideSeed(flags) }, text =>
         output.warn(text),
       ).finally(endProgress)

@@ -22,7 +22,7 @@ import { sweepTablesOf } from '../../campaign/summary/sweep-lines.ts'
 import { totalsOf } from '../../campaign/summary/totals-line.ts'
 import { textReporter } from './reporter.ts'
 import { defectLines, faultLines, workloadRows } from '../../campaign/summary/workload-table.ts'
-import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { completeSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { expectedLines } from '../../campaign/summary/expected-lines.ts'
 
 export const HTML = textReporter<CampaignOutcome>('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
@@ -36,7 +36,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     faults: '',
     ...failure,
     ...failure.labelled,
-    seed: seedOf(failure),
+    seed: completeSeedOf(failure),
     count: trialsWith([failure]),
     others: othersOf(failure) ?? '',
     report: failure.report === null ? null : linkTo(failure.report),
@@ -46,7 +46,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     ...outcome,
     unknownTrials: outcome.unknownTrials.map(one => ({
       ...one,
-      seed: seedOf(one),
+      seed: completeSeedOf(one),
       report: one.report && linkTo(one.report),
     })),
     summary: totalsOf(outcome),

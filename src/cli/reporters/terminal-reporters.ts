@@ -18,6 +18,7 @@ import { lossLines } from '../../campaign/summary/allowed-lines.ts'
 import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
 import { fileReporter, type Reporter, type ReporterDefinition } from './reporter.ts'
 import { printFailure } from '../print-failure.ts'
+import { withShortCommand } from '../replay-command.ts'
 import { totalsOf } from '../../campaign/summary/totals-line.ts'
 
 /** Prints the story of each failure when it is found. */
@@ -34,12 +35,27 @@ export const PRETTY: ReporterDefinition<CampaignOutcome> = {
       : prettyPrinter(output),
 }
 
+/** If the early line of a failure has had its token, the command names the report that keeps it. */
+function withoutPrintedToken(failure: ReportedFailure, { printedTokens }: CliOutput): ReportedFailure {
+  const { token, report, command, text, verboseText } = failure
+  if (token === null || !printedTokens.has(token)) return failure
+  const above = 'as in the line `found` above'
+  const short = report === null ? above : withShortCommand(command, failure)
+  const lines = report === null ? short : `${short}\n  token   ${above}`
+  return {
+    ...failure,
+    command: short,
+    text: text.replace(command, () => lines),
+    ...(verboseText !== undefined && { verboseText: verboseText.replace(command, () => lines) }),
+  }
+}
+
 function prettyPrinter(output: CliOutput): Reporter<CampaignOutcome> {
   const printed = new Map<string, ReportedFailure>()
   const print = (failure: ReportedFailure): void => {
     if (printed.size === 0) output.line()
     printed.set(failure.seed, failure)
-    printFailure(failure, output)
+    printFailure(withoutPrintedToken(failure, output), output)
     output.line()
   }
   return {
@@ -71,13 +87,13 @@ export const LINE: ReporterDefinition<CampaignOutcome> = {
     return {
       onFailure: failure => {
         printed.add(failure.seed)
-        output.line(lineOf(failure))
+        output.line(lineOf(withoutPrintedToken(failure, output)))
       },
       onEnd: outcome => {
         for (const failure of allFound(outcome)) {
           const others = othersOf(failure)
           // Failures of an earlier process or of another shard were not printed yet.
-          if (!printed.has(failure.seed)) output.line(lineOf(failure))
+          if (!printed.has(failure.seed)) output.line(lineOf(withoutPrintedToken(failure, output)))
           if (others !== undefined) output.line(`  ${failure.anomaly}: ${others}`)
         }
       },

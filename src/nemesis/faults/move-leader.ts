@@ -24,10 +24,13 @@ const fields = {
 }
 
 function movesAway(host: string, pattern: string, view: ClusterView): readonly LeaderMove[] {
-  return view.partitions().flatMap(({ topic, partition }) => {
+  const led = view
+    .partitions()
+    .filter(({ topic, partition }) => view.leaderOf(topic, partition) === host && fitsPoint(topic, pattern))
+  if (led.length === 0) refuse('it leads no such partition')
+  return led.flatMap(({ topic, partition }) => {
     const successor = view.isrOf(topic, partition).find(replica => replica !== host)
-    if (successor === undefined || view.leaderOf(topic, partition) !== host || !fitsPoint(topic, pattern)) return []
-    return moveTo(successor, { topic, partition }, view)
+    return successor === undefined ? [] : moveTo(successor, { topic, partition }, view)
   })
 }
 

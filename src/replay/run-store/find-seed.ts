@@ -13,7 +13,7 @@ import { type LoggedSeed, loggedSeeds } from './seed-log.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import { planOfOrigin } from '../plan-of-origin.ts'
 import { type ShortSeed, shortSeedIn } from '../../stored/seeds/short-seed.ts'
-import { portableSeedOf, readPortableSeed } from '../../stored/seeds/portable-seed.ts'
+import { shortestSeedOf, readPortableSeed } from '../../stored/seeds/portable-seed.ts'
 import { buildBitsOf, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
 import { readReportFile } from '../../stored/read-report.ts'
 import { MODEL_FILE } from './write-artifacts.ts'
@@ -86,7 +86,10 @@ export function seedOfOrigin(origin: SeedOrigin, config?: string): FoundSeed {
 /** The folder of a report that has this portable seed. */
 export function runOfPortableSeed(text: string, outs: readonly string[]): string | undefined {
   const seedsIn = (run: string) =>
-    orNone(() => [readReportFile(join(run, MODEL_FILE)).reproduce.portableSeed?.split(' ')[0]])
+    orNone(() => {
+      const { portableSeed, seedWithOptions } = readReportFile(join(run, MODEL_FILE)).reproduce
+      return [portableSeed, seedWithOptions?.split(' ')[0]]
+    })
   // In reverse order, the folder of a shrunk failure (`t6...`) comes before that of a replayed seed (`seed-...`).
   return outs
     .flatMap(out => orNone(() => readdirSync(out).sort().reverse()).map(name => join(out, name)))
@@ -111,7 +114,7 @@ export async function reproductionOfSeed(
   // The hash of the plan tells for certain. The faults of a release may act differently all the same.
   const mayDiffer =
     build !== buildId() && (!origin.planBits || releaseOfBuildBits(origin.buildBits ?? -1) !== undefined)
-  const shown = origin.place === undefined ? seed : portableSeedOf(origin)
+  const shown = origin.place === undefined ? seed : shortestSeedOf(origin)
   if (mayDiffer) warn(`another version printed seed ${shown}, which may generate another trial now`)
   const workload = workloadNamed(name, workloads)
   let isOtherPlan = false

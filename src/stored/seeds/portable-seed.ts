@@ -1,7 +1,7 @@
 /**
  * Writes the origin of a trial as one word, the portable seed, from which any machine can generate that trial. A run
- * that has a place in a campaign gets a short seed. Any other word has the trial's seed, then `_s` and its format, and
- * then the workload and its options in the letters of a token.
+ * that has a place in a campaign has a short seed, which needs the options of that campaign beside it. Any other word has
+ * the trial's seed, then `_s` and its format, and then the workload and its options in the letters of a token.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { fits } from '../../base/schema.ts'
@@ -27,7 +27,12 @@ const DICTIONARY = Buffer.from(
     '",{"scenario":[{"fault":"kill","point":"before OffsetCommit"}]},{"isService":true}]",{},{}]',
 )
 
-export function portableSeedOf({ place, ...origin }: SeedOrigin): string {
+/** A word that a replay takes without any options. */
+export const portableSeedOf = ({ place, ...origin }: SeedOrigin): string =>
+  shortestSeedOf(place === undefined || place.settings !== undefined ? origin : { ...origin, place })
+
+/** Only for a place where the options of the campaign stand too, or a command that has them. */
+export function shortestSeedOf({ place, ...origin }: SeedOrigin): string {
   // An origin that was changed after its run, as by `--fix`, is no longer the one at that place.
   return place?.runBits === runBitsOf(origin) ? shortSeedOf(origin, place) : longSeedOf(origin)
 }
@@ -44,9 +49,18 @@ function longSeedOf({ seed, workload, options, buildBits = 0, planBits = 0, form
   return `${prefix}_s${number}${encodeLetters(Buffer.concat([head, packed]), checkedPrefixOf(prefix, number))}`
 }
 
-/** For a record that may lack an origin, as those of real processes do. */
-export const seedOf = ({ seed, origin }: { readonly seed: string; readonly origin?: SeedOrigin | undefined }): string =>
+/** A record may lack an origin, as those of real processes do. */
+interface Seeded {
+  readonly seed: string
+  readonly origin?: SeedOrigin | undefined
+}
+
+/** For a seed that is printed by itself. */
+export const completeSeedOf = ({ seed, origin }: Seeded): string =>
   origin === undefined ? seed : portableSeedOf(origin)
+
+/** For a seed that is printed with a command, or that refers to an earlier line with its options. */
+export const seedOf = ({ seed, origin }: Seeded): string => (origin === undefined ? seed : shortestSeedOf(origin))
 
 /** @returns undefined if the text is damaged, or is no portable seed of a known format */
 export function originIn(text: string): SeedOrigin | undefined {

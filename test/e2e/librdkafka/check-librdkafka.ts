@@ -125,7 +125,8 @@ async function agrees(cwd: string): Promise<string> {
 /** npm downloads or compiles the add-on, for which a machine may lack the network or the compiler. */
 async function compareWithNative(cwd: string, release: string, name: string): Promise<void> {
   const loads = (): boolean => spawnSync(process.execPath, ['--require', name, '--eval', ''], { cwd }).status === 0
-  if (!loads() && options.ifCached) return console.log(`skipped       ${release}, native: its add-on is not built`)
+  if (!loads() && options.ifCached)
+    return console.log(`skipped       ${release}, native: no add-on is built that Node ${process.version} can load`)
   if (!loads()) npm(cwd, 'rebuild', name)
   await check(`${release}, native`, () => agrees(cwd))
 }

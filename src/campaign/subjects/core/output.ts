@@ -3,6 +3,8 @@ import { plainText } from '../../../base/text/plain-text.ts'
 
 export interface CampaignOutput {
   readonly verbose?: boolean
+  /** The tokens that early lines have, which a reporter then need not print again. */
+  readonly printedTokens?: Set<string>
   line(text: string): void
   /** A line that a quiet run leaves out. */
   note(text: string): void

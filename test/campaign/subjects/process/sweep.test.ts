@@ -97,7 +97,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     const { code, stderr, failures, sideEffects, passes } = await run(folder, ...flags)
     expect(stderr.match(/^FAIL/gm)).toHaveLength(1)
     expect(stderr).toMatch(
-      /^found never-handled in a, unconfirmed.*seed-a.report.html\)\n[^]*^a: confirming[^]*^FAIL[^]*^a: repeating/m,
+      /^found never-handled in a, unconfirmed.*seed-a.report.html\) Replay: .*replay \S+.*\n[^]*^a: confirming[^]*^FAIL[^]*^a: repeating/m,
     )
     expect({ passes, failures }).toMatchObject({ passes: [{ workload: 'a' }], failures: [{ workload: 'a' }] })
     expect(sweepTable('a', passes[0]!, []).faults).toEqual(['kill'])

@@ -115,6 +115,6 @@ it('the token of a login in a key of Redis is not in the replay token of a comma
   })
   const flags = ['--conditions', 'none', '--scenario', 'kill after redis RPUSH sent:[sid]', '--no-report']
   const { code, stdout, stderr } = await trial(cwd, 'run', '--seed', 'a', ...flags)
-  expect([code, stdout], stdout + stderr).toEqual([1, expect.stringContaining(' r5-')])
+  expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(' r5-')])
   expect(dummiesIn(stdout + stderr)).toEqual([])
 })

@@ -86,7 +86,7 @@ export async function writeReport(
 
 /**
  * Writes the report of a failure that has just been seen, and names it in one line, since a user or a CI job may end the
- * campaign during its confirmation. The story and the token are printed only later, so that the log has them once.
+ * campaign during its confirmation. The story is printed only later, so that the log has it once.
  * @returns the path of the report
  */
 export async function reportUnconfirmed(
@@ -101,9 +101,12 @@ export async function reportUnconfirmed(
     ({ reported }) => reported.report ?? undefined,
     () => undefined,
   )
+  // The report may be lost with the machine of a CI job, so the line has the token too.
+  const { token, command } = reproductionOf(failure, finding.anomaly, '', workload, options)
+  output.printedTokens?.add(token)
   const kept = report === undefined ? '' : ` (${report})`
   const name = `unconfirmed, with ${describeExperiments(failure)}`
-  output.warn(`${earlyLine({ plan: run.plan, finding }, workload, name)}${kept}`)
+  output.warn(`${earlyLine({ plan: run.plan, finding }, workload, name)}${kept} Replay: ${command}`)
   return report
 }
 

@@ -73,7 +73,7 @@ async function expectNoSecrets(cwd: string, ...args: readonly string[]) {
   const leaks = files.flatMap(file => dummiesIn(readFileSync(join(cwd, 'out', file))).map(one => `${one} in ${file}`))
   expect([...dummiesIn(stdout + stderr), ...leaks]).toEqual([])
   const folder = join('out', dirname(files.find(file => file.endsWith('session.jsonl.gz'))!))
-  return { stderr, folder, token: /r5-[\w-]+/.exec(stdout)![0] }
+  return { stderr, folder, token: /r5-[\w-]+/.exec(stdout + stderr)![0] }
 }
 
 const REPORTERS = ['pretty', ...REPORTER_NAMES.map(name => `${name}=out/${name}.txt`)].join()
