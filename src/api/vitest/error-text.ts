@@ -48,8 +48,9 @@ const operationTexts = ({ workloads }: CampaignOutcome): string[] =>
 
 export function unknownLines({ unknownTrials: [first, ...others], totals }: CampaignOutcome): string[] {
   if (first === undefined) return []
+  const seed = seedOfUnknown(first)
   return [
-    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${seedOfUnknown(first)}: ${reasonLine(first)}`,
+    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${seed}: ${reasonLine(first)}`,
     ...field('report', first.report),
     ...field('replay', first.command),
     // The trial is not shrunk, so its token may be very long.
