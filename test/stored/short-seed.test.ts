@@ -140,6 +140,7 @@ const mailer = (name = 'mailer') =>
     feeds: [{ name: 'orders', value: id => ({ id, account: id }) }],
     instances: 1,
     records: [4, 4],
+    sinks: { 'host mail.example.com': {} },
   })
 
 it('gives an experiment and a probe, and no other trial once the campaign has changed', LONG, async () => {
