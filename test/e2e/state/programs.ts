@@ -110,7 +110,10 @@ const WITHOUT_MISTAKE: Readonly<Record<string, Definition>> = {
     writes: [{ name: 'readings-dlq' }],
     sinks: { 'table readings': {}, 'topic readings-dlq': { role: 'dead-letter' } },
   },
-  'first-come': { feeds: [{ name: 'seat-requests', value: id => ({ requestId: `request-${id}` }) }] },
+  'first-come': {
+    feeds: [{ name: 'seat-requests', value: id => ({ requestId: `request-${id}` }) }],
+    sinks: { 'table tickets': {}, 'table waiting_list': {} },
+  },
   'clock-windows': {
     feeds: [{ name: 'views', value: id => ({ viewId: `view-${id}`, page: `/p${id % 3}`, seconds: 1 + (id % 97) }) }],
   },
@@ -123,10 +126,12 @@ const WITHOUT_MISTAKE: Readonly<Record<string, Definition>> = {
     feeds: [{ name: 'tickets', value: id => ({ ticketId: `ticket-${id}` }) }],
     writes: [{ name: 'team-north' }, { name: 'team-south' }],
     allowed: ['handled-twice'],
+    sinks: { 'topic team-north': { allowed: ['wrong-state'] }, 'topic team-south': { allowed: ['wrong-state'] } },
   },
   batching: { feeds: [{ name: 'payments', value: id => ({ paymentId: `payment-${id}`, cents: 1 + (id % 97) }) }] },
   'periodic-job': {
     feeds: [{ name: 'sales', value: id => ({ saleId: `sale-${id}`, shop: `s${id % 3}`, cents: 1 + (id % 97) }) }],
+    sinks: { 'table snapshots': { allowed: ['wrong-state'] } },
   },
 }
 
