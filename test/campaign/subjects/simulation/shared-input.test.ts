@@ -84,7 +84,8 @@ it('gives two experiments the same few records, and names them in the command an
 
 it('finds a loss that needs many records in one of the first trials', LONG, async () => {
   const env = { KAFKA_BROKERS: '{kafka}', MISTAKE: 'full-after-restart' }
-  const workload = service({ entry: '../../../service/programs/receipts.cjs', env, instances: 1 })
+  const sinks = { 'host mail.example': {} }
+  const workload = service({ entry: '../../../service/programs/receipts.cjs', env, instances: 1, sinks })
   const verdictAt = async (index: number) => {
     const run = experimentOf(KILL)
     const origin = originOf({ ...run, choice: choiceAt(index, run, workload) }, OPTIONS, workload)
