@@ -3,6 +3,7 @@ import type { ClientObservation } from '../../../src/simulator/api/observations/
 import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
 import {
+  count,
   type Described,
   label,
   offsets,
@@ -201,7 +202,7 @@ function rebalance(event: Of<'client-rebalance'>, _names: Names): Described {
     kind: 'group',
     weight: change === 'lost' ? 2 : 1,
     text: `${text} ${list}${where}`,
-    label: label(`${short} ${list}`, `${short} ${partitions.length} partitions`),
+    label: label(`${short} ${list}`, `${short} ${count(partitions.length, 'partition')}`),
     about: [groupId, ...partitions.map(partitionNameOf)],
   }
 }

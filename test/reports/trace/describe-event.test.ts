@@ -81,6 +81,13 @@ it('a consumer that has left its group has no generation', () => {
   expect(textOfLoss(4)).toBe('has lost orders-0 in generation 4 of group billing')
 })
 
+it('a label counts one partition whose name does not fit', () => {
+  const partitions = [{ topic: 'orders-of-all-our-customers', partition: 0 }]
+  const member = { groupId: 'billing', memberId: 'm', generationId: 1 }
+  const event = { kind: 'client-rebalance', ...member, change: 'assigned', partitions } as const
+  expect(describeObservation(event, new KnownNames(), 0)!.label).toBe('gets 1 partition')
+})
+
 it('an event that is never listed has words for `trial diff`', () => {
   const names = new KnownNames()
   const lineOf = (event: object): string =>
