@@ -141,7 +141,10 @@ function Exchange({ state, bodies }: Props) {
     return (
       <div class="message" key={message} data-message={message}>
         <p>
-          <b>{messageTitle(run, message)}</b> <span class="dim">{messageFate(run, message)}</span>
+          <b>{messageTitle(run, message)}</b>{' '}
+          <span class="dim">
+            <Sentence text={messageFate(run, message)} />
+          </span>
         </p>
         {body !== '' && <pre>{body}</pre>}
       </div>

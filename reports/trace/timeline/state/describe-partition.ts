@@ -1,4 +1,5 @@
 /** Partitions and the logs of their replicas at a time, in words. */
+import { count } from '../../../../src/base/text/words.ts'
 import { isSameBatch } from '../same-batch.ts'
 import type { BatchCell, PartitionTimeline, ReplicaTimeline, Timeline } from '../timeline.ts'
 import { valueAt } from '../track.ts'
@@ -19,7 +20,7 @@ export function describePartitions(timeline: Timeline, time: number): string[] {
   const own = known.filter(([name]) => !isInternal(name))
   const internal = known.filter(([name]) => isInternal(name))
   const lines = own.slice(0, MAX_PARTITIONS).flatMap(([name]) => overview(timeline, name, time))
-  if (own.length > MAX_PARTITIONS) lines.push(`and ${own.length - MAX_PARTITIONS} more partitions`)
+  if (own.length > MAX_PARTITIONS) lines.push(`and ${count(own.length - MAX_PARTITIONS, 'more partition')}`)
   const rows = internal.map(([name, partition]) => [name, registered(partition, time)])
   return [...lines, ...aligned(rows.slice(0, MAX_PARTITIONS)), ...more(rows.length, 'internal partitions')]
 }
