@@ -22,6 +22,7 @@ const receipts = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
     env: { KAFKA_BROKERS: '{kafka}', MISTAKE },
     feeds: [{ name: 'orders', value: id => ({ id }) }],
     instances: 1,
+    sinks: { 'POST http://mail.example/receipts': {} },
     ...more,
   })
 
