@@ -20,13 +20,13 @@ export function describePartitions(timeline: Timeline, time: number): string[] {
   const own = known.filter(([name]) => !isInternal(name))
   const internal = known.filter(([name]) => isInternal(name))
   const lines = own.slice(0, MAX_PARTITIONS).flatMap(([name]) => overview(timeline, name, time))
-  if (own.length > MAX_PARTITIONS) lines.push(`and ${count(own.length - MAX_PARTITIONS, 'more partition')}`)
+  lines.push(...more(own.length, 'partition'))
   const rows = internal.map(([name, partition]) => [name, registered(partition, time)])
-  return [...lines, ...aligned(rows.slice(0, MAX_PARTITIONS)), ...more(rows.length, 'internal partitions')]
+  return [...lines, ...aligned(rows.slice(0, MAX_PARTITIONS)), ...more(rows.length, 'internal partition')]
 }
 
-const more = (count: number, what: string): string[] =>
-  count > MAX_PARTITIONS ? [`and ${count - MAX_PARTITIONS} more ${what}`] : []
+const more = (all: number, what: string): string[] =>
+  all > MAX_PARTITIONS ? [`and ${count(all - MAX_PARTITIONS, `more ${what}`)}`] : []
 
 /** The registration, the log of each replica, and for each of the last offsets which replicas hold which record. */
 export function describePartition(timeline: Timeline, name: string, time: number): string[] {
