@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command, Option } from 'commander'
+import { REPORTING_TIME } from '../../../bench/detect/processor-time.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { cacheFolder } from '../../../src/base/files/cache-folder.ts'
 import { buildModules } from '../../../src/service/hosting/node/librdkafka/module/build-modules.ts'
@@ -16,7 +17,7 @@ import { campaign, expectValid, trial } from '../stores/projects.ts'
 
 const HERE = fileURLToPath(new URL('.', import.meta.url))
 const ROOT = join(HERE, '../../..')
-const PARTS = ['wallet', 'services', 'story', 'native']
+const PARTS = ['wallet', 'services', 'story', 'native', 'speed']
 /** The releases that the manual names. */
 const RELEASES = ['@confluentinc/kafka-javascript@1.9.1', '@confluentinc/kafka-javascript@1.11.1', 'node-rdkafka@3.6.1']
 const PROGRAMS_AT_ONCE = 20
@@ -71,6 +72,26 @@ async function finds(cwd: string, workload: string, anomaly: string): Promise<st
 async function passes(cwd: string, workload: string, seeds: string, ...flags: string[]): Promise<string> {
   expectValid(await campaign(cwd, [workload, '--seed', '1', '--jobs', '1', '--seeds', seeds, ...flags]), Number(seeds))
   return `${seeds} trials pass`
+}
+
+function processorSecondsOf(cwd: string, workload: string): number {
+  const run = ['run', workload, '--seed', '1', '--seeds', '100', '--jobs', '1', '--no-report']
+  const { status, stdout, output } = spawnSync(
+    process.execPath,
+    [REPORTING_TIME, join(ROOT, 'dist/src/cli/main.js'), ...run],
+    {
+      cwd,
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore', 'pipe'],
+    },
+  )
+  if (status !== 0) throw new Error(`${workload} ended with ${status}:\n${stdout}`)
+  return Number(output[3])
+}
+
+async function compareSpeed(cwd: string): Promise<string> {
+  const [own, other] = [processorSecondsOf(cwd, 'fixed-wallet'), processorSecondsOf(cwd, 'kafkajs-wallet')]
+  return `100 trials take ${own.toFixed(0)} processor seconds, ${(own / other).toFixed(2)} times as many as with kafkajs`
 }
 
 async function isUnknown(cwd: string): Promise<string> {
@@ -145,6 +166,7 @@ async function checkRelease(release: string): Promise<void> {
   for (const [own, target] of [
     ['kafka-trial', ROOT],
     ['fast-check', join(ROOT, 'node_modules/fast-check')],
+    ['kafkajs', join(ROOT, 'node_modules/kafkajs')],
   ] as const) {
     rmSync(join(cwd, 'node_modules', own), { force: true })
     symlinkSync(target, join(cwd, 'node_modules', own), 'dir')
@@ -154,6 +176,7 @@ async function checkRelease(release: string): Promise<void> {
     await check(`${release}, wallet`, () => finds(cwd, 'wallet', 'nonlinearizable'))
     await check(`${release}, fixed wallet`, () => passes(cwd, 'fixed-wallet', options.seeds))
   }
+  if (options.parts.includes('speed')) await check(`${release}, speed`, () => compareSpeed(cwd))
   if (options.parts.includes('story')) await check(`${release}, story`, () => tellsStory(cwd, name))
   if (!options.parts.includes('services')) return
   await check(`${release}, commit before the write`, () => finds(cwd, 'commit-first', 'never-handled'))

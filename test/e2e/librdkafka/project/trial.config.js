@@ -4,10 +4,10 @@ import { defineConfig, defineService } from 'kafka-trial'
 
 const add = fc.integer({ min: 1, max: 100 }).map(value => ({ f: 'add', value }))
 
-const wallet = (name, env) =>
+const wallet = (name, env, entry = './wallet.cjs') =>
   defineService({
     name,
-    entry: './wallet.cjs',
+    entry,
     env,
     writes: [{ name: 'deposits', partitions: 1 }],
     generator: fc.oneof(fc.constant({ f: 'read' }), add),
@@ -34,6 +34,7 @@ export default defineConfig({
   workloads: [
     wallet('wallet'),
     wallet('fixed-wallet', { FIXED: '1' }),
+    wallet('kafkajs-wallet', {}, './kafkajs-wallet.cjs'),
     copier('commit-first', { STYLE: 'commit-first' }),
     copier('careless', {}, { entry: './careless.cjs', records: [1, 1], instances: 1 }),
     copier('blocking', { STYLE: 'blocking' }),
