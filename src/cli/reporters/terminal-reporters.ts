@@ -87,13 +87,13 @@ export const LINE: ReporterDefinition<CampaignOutcome> = {
     return {
       onFailure: failure => {
         printed.add(failure.seed)
-        output.line(lineOf(failure))
+        output.line(lineOf(withoutPrintedToken(failure, output)))
       },
       onEnd: outcome => {
         for (const failure of allFound(outcome)) {
           const others = othersOf(failure)
           // Failures of an earlier process or of another shard were not printed yet.
-          if (!printed.has(failure.seed)) output.line(lineOf(failure))
+          if (!printed.has(failure.seed)) output.line(lineOf(withoutPrintedToken(failure, output)))
           if (others !== undefined) output.line(`  ${failure.anomaly}: ${others}`)
         }
       },
