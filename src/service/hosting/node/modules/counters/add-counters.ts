@@ -50,6 +50,12 @@ interface Context {
   readonly isInCatch: boolean
 }
 
+/** Such as `promise.catch(handler)`, whose handler runs only after an error. */
+const isCatchCall = (node: Node): boolean =>
+  node.type === 'CallExpression' &&
+  node.callee.type === 'MemberExpression' &&
+  Reflect.get(node.callee.property, 'name') === 'catch'
+
 class Counting {
   private readonly script: CompiledScript
   private readonly isSurveyed: boolean
@@ -91,9 +97,9 @@ class Counting {
 
   private visit(node: Node, outer: Context): void {
     if (node.type === 'BlockStatement' && node.body.some(one => Reflect.get(one, 'directive') === 'use asm')) return
-    const isInCatch = outer.isInCatch || node.type === 'CatchClause'
     let previous: Node | undefined
     eachChild(node, (child, key) => {
+      const isInCatch = outer.isInCatch || node.type === 'CatchClause' || (key === 'arguments' && isCatchCall(node))
       this.parents.set(child, node)
       const isCounted = child.start >= this.script.codeAt && this.count(child, node, key, previous)
       if (isCounted) this.counters.push({ start: child.start, line: this.script.lineAt(child.start) })
