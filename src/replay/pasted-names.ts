@@ -35,7 +35,11 @@ export function pastedNames(words: readonly string[], most: number): PastedNames
   const found = isBroken ? inAll : inEach.flat()
   // The text of a failure has both its seed and its token, which repeats the shrunk trial.
   const tokens = found.filter(name => !isPortableSeed(name))
-  return { ...byPosition, names: words.length === 1 && found.length > most && tokens.length > 0 ? tokens : found }
+  if (words.length > 1 || tokens.length === 0) return { ...byPosition, names: found }
+  // A seed that is printed with options would be refused without them, whereas the token needs none.
+  const needsOptions = (name: string): boolean =>
+    isPortableSeed(name) && [' with {', ' --'].some(options => visible(words[0]!).includes(name + options))
+  return { ...byPosition, names: found.length > most ? tokens : found.filter(name => !needsOptions(name)) }
 }
 
 const visible = (text: string): string => stripVTControlCharacters(text).replace(INVISIBLE, '')
