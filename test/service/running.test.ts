@@ -26,6 +26,7 @@ function service(moods: string, given: Partial<ServiceDefinition> = {}): Workloa
     instances: 1,
     records: [4, 4],
     ...given,
+    sinks: { ...(!moods.includes('idle') && { 'POST http://mail.example/remind': {} }), ...given.sinks },
     feeds,
     env,
   })

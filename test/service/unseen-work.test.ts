@@ -25,6 +25,7 @@ async function trialOf(USES: string, step: Experiment[number], { env, ...more }:
     instances: 1,
     records: [6, 6],
     ...more,
+    sinks: { ...(!USES.includes('offline') && { 'host store.example': {} }), ...more.sinks },
   })
   const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: [step] }
   const { verdict, findings, results, virtualUs } = await runTrial(await planOfSeed('1', options, workload), workload)

@@ -35,7 +35,8 @@ it('a typo turns every refund into a dead letter', async () => {
 })
 
 it('a listed endpoint is never called', async () => {
-  const silent = (entry: string) => `entry: './silent.mjs', feeds: [{ name: 'orders' }], sinks: { ${entry} }`
+  const silent = (entry: string) => `entry: './silent.mjs', feeds: [{ name: 'orders' }],
+    sinks: { 'PUT http://store.example/orders/*': {}, ${entry} }`
   const line = "'PUT http://store.example/mails/*': { role: 'bookkeeping' }"
   expect(await run(silent("'PUT http://store.example/mails/*': {}"))).toEqual(unknown(line))
   expect(await run(silent(line))).toMatchObject({ code: 0 })

@@ -21,7 +21,8 @@ consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer
 `
 const CONFIG = `import { defineService } from ${JSON.stringify(ENTRY)}
 const feeds = [{ name: 'orders', value: id => JSON.stringify({ id }) }]
-const shop = defineService({ name: 'shop', entry: './main.cjs', feeds, records: [4, 4], instances: 1 })
+const sinks = { 'host shop.example.com': {} }
+const shop = defineService({ name: 'shop', entry: './main.cjs', feeds, sinks, records: [4, 4], instances: 1 })
 export default { workloads: [shop] }
 `
 

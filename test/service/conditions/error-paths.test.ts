@@ -90,7 +90,9 @@ it('reports only a risk, with its story, if the definition does not name the sin
   const request = { writesReports: true, workloads: [workload], out: emptyFolder() } as unknown as CampaignRequest
   const output = { warn: (sentence: string) => expect.unreachable(sentence) } as unknown as CampaignOutput
   const [risk] = distinctRisks({ ...found, ...(await withRiskReports(found, request, output)) })
-  expect(risk!.inProduction).toMatch(/^In production, it can happen as in this run.* had \d+ faults.* may not need all/)
+  expect(risk!.inProduction).toMatch(
+    /^In production, it can happen as in this run.* had these faults: .* may not need all/,
+  )
   expect(risk!.story!.join()).toContain('sends record')
   expect(readFileSync(risk!.report!, 'utf8')).toContain('data-outcome="risk"')
 })

@@ -16,7 +16,8 @@ const FEED = { name: 'orders', partitions: 1, value: (id: number) => ({ id }) }
 function claimer(MODE: string, more: Partial<ServiceOptions> = {}) {
   const entry = '../../programs/claimer.cjs'
   const base = { name: 'claimer', entry, instances: 1, env: { MODE }, feeds: [FEED], records: [3, 3] } as const
-  const workload = ofService(defineService({ ...base, redis: true, ...more }))
+  const reports = ['claims', 'queues'].includes(MODE) && { sinks: { 'host reports.test': {} } }
+  const workload = ofService(defineService({ ...base, redis: true, ...reports, ...more }))
   return { workload, plan: generatePlan('x', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, workload) }
 }
 

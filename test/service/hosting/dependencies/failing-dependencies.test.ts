@@ -21,6 +21,8 @@ function fault(kind: Action['kind'], operation: Action['operation'], error: Acti
 }
 const call = (error: Action['error'], delayUs?: number) => fault('http-error', 'call', error, delayUs)
 
+const RESULTS: Record<string, string> = { fetch: 'host crm.test', http: 'host crm.test', sqlite: 'table bills' }
+
 const pusher = (env: Record<string, string>, more: Partial<ServiceDefinition> = {}) =>
   defineService({
     name: 'pusher',
@@ -29,6 +31,7 @@ const pusher = (env: Record<string, string>, more: Partial<ServiceDefinition> = 
     env: { KAFKA_BROKERS: '{kafka}', ...env },
     feeds: [{ name: 'orders', partitions: 1 }],
     ...(env['VIA'] === 'send' ? { writes: [{ name: 'bills', partitions: 1 }] } : {}),
+    ...(env['VIA']! in RESULTS && !env['TARGET'] && { sinks: { [RESULTS[env['VIA']!]!]: {} } }),
     records: [5, 5],
     ...more,
   })

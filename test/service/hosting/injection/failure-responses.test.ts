@@ -128,7 +128,8 @@ describe('a simulated service', LONG, () => {
   })
 
   it('exceeds its limit of dead letters only at a listed response', async () => {
-    const limited = { sinks: { 'topic dlq': { role: 'dead-letter' } }, limits: { deadLetters: 0 } } as const
+    const sinks = { 'host chat.example.com': {}, 'topic dlq': { role: 'dead-letter' } } as const
+    const limited = { sinks, limits: { deadLetters: 0 } } as const
     const at401 = (more: object) =>
       anomaliesOf(poster('dead-letters', { ...limited, ...more }), scenarioOf(`${REFUSAL} with 401`))
     expect([await at401({}), await at401(listing({ status: 401 }))]).toEqual([[], ['limit-exceeded']])

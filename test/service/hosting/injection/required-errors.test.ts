@@ -84,7 +84,7 @@ it.each<[string, Partial<ServiceOptions>, readonly string[]]>([
     entry: '../../programs/keeper.cjs',
     feeds: [{ name: 'orders', partitions: 1 }],
     records: [6, 6],
-    sinks: { [KEPT_IN[STORE] ?? 'table orders']: {} },
+    ...(STORE !== 'redis' && { sinks: { [KEPT_IN[STORE] ?? 'table orders']: {} } }),
     ...more,
     env: { STORE, ...more.env },
   })
