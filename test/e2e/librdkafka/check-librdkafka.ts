@@ -90,8 +90,9 @@ function processorSecondsOf(cwd: string, workload: string): number {
 }
 
 async function compareSpeed(cwd: string): Promise<string> {
-  const [own, other] = [processorSecondsOf(cwd, 'fixed-wallet'), processorSecondsOf(cwd, 'kafkajs-wallet')]
-  return `100 trials take ${own.toFixed(0)} processor seconds, ${(own / other).toFixed(2)} times as many as with kafkajs`
+  const own = processorSecondsOf(cwd, 'fixed-wallet')
+  const ratio = own / processorSecondsOf(cwd, 'kafkajs-wallet')
+  return `100 trials take ${own.toFixed(0)} processor seconds, ${ratio.toFixed(2)} times as many as with kafkajs`
 }
 
 async function isUnknown(cwd: string): Promise<string> {
