@@ -16,6 +16,8 @@ import {
 } from '../../../../../src/service/hosting/node/librdkafka/module/build-modules.ts'
 import { clientsSeenFrom } from '../../../../../src/service/hosting/node/librdkafka/module/installed.ts'
 import { COMPILERS } from '../../../../../src/service/hosting/node/librdkafka/module/recipe.ts'
+import { runControl } from '../../../../../src/trial/run-plan.ts'
+import { baselinePlan } from '../../../../../src/trial/users/control-runs.ts'
 import { LONG } from '../../../../long.ts'
 
 const top = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
@@ -141,6 +143,13 @@ describe('a program without its module', LONG, () => {
     expect((await outcome(USE, UNCOMPILABLE)).replace(/\s+/g, ' ')).toContain(
       'node-rdkafka 3.6.1 does not compile to WebAssembly (src/b.c:1:2: error: no): run the service as a `command`',
     )
+  })
+
+  it('gets it built by a run without checkers too, which is the first run of `trial init`', async () => {
+    const { folder, compiled } = project({ ...WITH_COMPILERS, 'main.cjs': "require('node-rdkafka')" })
+    const workload = defineService({ name: 'a', entry: join(folder, 'main.cjs'), feeds: [{ name: 'orders' }] })
+    await runControl(baselinePlan(workload, 1), workload).catch(() => {})
+    expect(compiled()).toContain('src/a.c')
   })
 
   it('is unknown with the path of a damaged module', async () => {
