@@ -112,6 +112,7 @@ const WITH_POSTGRES: readonly Described[] = [
           'created_at timestamptz DEFAULT now(), updated_at timestamptz)',
       ),
     },
+    printed: { sinks: { 'table bills': {} } },
   },
 ]
 
