@@ -32,6 +32,9 @@ function run(args: readonly string[], expected: number): void {
 const withLinks = (html: string): string =>
   html.replace(/(?<=data-docs>)kafka-trial\/([^<]+)\.md(#[\w-]+)/g, '<a href="../$1.html$2">How to fix it</a>')
 
+/** The site has only the report, and not the page of its campaign. */
+const withoutCampaign = (html: string): string => html.replace(/<a id="campaign"[^>]*>[^<]*<\/a>/, '')
+
 export function writeSamples(content: string): void {
   const folder = join(content, 'public/reports')
   mkdirSync(folder, { recursive: true })
@@ -42,7 +45,7 @@ export function writeSamples(content: string): void {
     run([...args, '--out', out], exitCode)
     const latest = readFileSync(join(ROOT, out, 'latest'), 'utf8').trim()
     const report = readFileSync(join(ROOT, out, latest, 'report.html'), 'utf8')
-    writeFileSync(join(folder, `${name}.html`), withLinks(report))
+    writeFileSync(join(folder, `${name}.html`), withLinks(withoutCampaign(report)))
   }
   // With a target, the browser opens the file instead of the site's router.
   const items = SAMPLES.map(
