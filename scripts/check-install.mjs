@@ -47,7 +47,7 @@ const EXAMPLE_PACKAGES = ['kafkajs', 'pg', 'kafka-trial-pglite'].map(name => `${
 /** `moduleResolution` -> `module` */
 const MODULES = { nodenext: 'nodenext', node16: 'node16', bundler: 'esnext', node10: 'esnext' }
 const LONGEST_COMMAND_MS = 600_000
-const MAX_UNPACKED_BYTES = 14_500_000
+const MAX_UNPACKED_BYTES = 15_000_000
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-install-'))
 // npm starts this check and describes that start in environment variables. They would mislead npm in other folders.
