@@ -62,6 +62,8 @@ export const besideShortSeed: UnusedOptions = {
   isRefused: true,
 }
 
+export const besidePlainSeed: UnusedOptions = { flags: ['--no-risks'], why: 'is for a seed that is printed with it' }
+
 /** The fixes of the campaign stand together as they were printed. Any before or after them are for this replay. */
 export const optionsBesideSeed =
   (flags: SeedFlags): GivenOptions =>

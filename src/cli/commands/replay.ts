@@ -29,6 +29,7 @@ import { findRunOfTest, runInTest, unusedInTest } from '../replay/run-in-test.ts
 import { isLook, type ReplayFlags, showReplay } from '../replay/show-replay.ts'
 import { withReporters } from '../reporters/reporter-option.ts'
 import {
+  besidePlainSeed,
   besideShortSeed,
   isLoggedWith,
   optionsBesideSeed,
@@ -100,7 +101,8 @@ export function defineReplay(command: Command): void {
       const short = shortSeedIn(input)
       const ofSeed = withoutWorkload(command)
       const takesOptions = short !== undefined && short.settingsBits !== 0
-      checkFlags(command, output, [!isGenerated && (takesOptions ? besideShortSeed : ofSeed), ...conflicts(flags)])
+      const unused = isGenerated ? besidePlainSeed : takesOptions ? besideShortSeed : ofSeed
+      checkFlags(command, output, [unused, ...conflicts(flags)])
       const ofTest = isGenerated ? undefined : await findRunOfTest(input, flags)
       if (ofTest !== undefined) {
         checkFlags(command, output, [unusedInTest(command, ['--exact', '--inspect-brk'])])

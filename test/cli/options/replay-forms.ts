@@ -11,7 +11,7 @@ import { CONDITIONS, consented, GENERATING, ISOLATION, PLAN_EFFECTS } from './ru
 import { SCENARIO, SERVICE, SMALL, VARIANT } from './run-forms.ts'
 
 const OF_SEEDS = `${GENERATING} ${SCENARIO} ${CONDITIONS}
-  --faults crash --metadata zookeeper --derived d1 --input a --workload own`
+  --faults crash --metadata zookeeper --derived d1 --input a --workload own --no-risks`
 const OF_PLANS = '--fix KAFKA-14359 --exact --write plan.json --until 1s --step --what-if 1 --inspect-brk'
 const PROGRAMS = '--producer p --consumer c --outage 1s --recovery 1s'
 /** A program that ends at once, so that the verdict is soon unknown. */
@@ -76,7 +76,7 @@ function ofPlan(
   nightly: readonly NightlyComparison[],
 ): Form {
   const unused = line.includes('--workload')
-    ? `--exotic --fault-rate high --input a ${CONDITIONS} ${VARIANT}`
+    ? `--exotic --fault-rate high --input a --no-risks ${CONDITIONS} ${VARIANT}`
     : '--fail-on-cluster-bug'
   const reported = `${line} --what-if 0`
   return {
