@@ -83,7 +83,7 @@ export const REASON_CODES = {
     'Correct what the reason names, or run without that variant.',
   ],
   'no-side-effects': [
-    'The trial cannot follow the records into a sink. Files and logs are not sinks.',
+    'The trial cannot follow the records into a sink. Logs are no sinks, nor files that `sinks` does not list.',
     'Put the id into a field that the service stores, and declare its database and topics.',
     'If it ignores a feed, set `feeds[].value`, or `checked: false` if those records need no side effect. At ' +
       'least one feed must be checked.',
