@@ -23,9 +23,9 @@ import { resultOf, surelyBelongsTo, tokensOf } from './service/compare-runs.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
 import { short, type UserRun } from './action.ts'
 import { untimedStep, type StoryStep } from './story.ts'
-import { confirmedCommits, earlyDisconnects, fetchControlCalls, SHUTDOWN_US, storeFor } from './service/client-calls.ts'
+import { earlyDisconnects, fetchControlCalls, SHUTDOWN_US, storeFor } from './service/client-calls.ts'
+import { rewindOf } from './service/rewinding-commit.ts'
 import { groupBy } from '../../src/base/group-by.ts'
-import { partitionName } from '../../src/base/names/partition-name.ts'
 import { requestedCommits } from './service/requested-commits.ts'
 import { rowsIn, valuesIn } from '../chain/values.ts'
 import { namingValues } from './service/row-match.ts'
@@ -286,14 +286,9 @@ function ofRow(run: UserRun): FindingEvents {
   }
 }
 
-/** The highest commit, and the one that has gone back from it. */
 function ofRewind(run: UserRun): FindingEvents {
-  const { limit, amount = 0, topic = '', partition, offset = 0 } = builtInEvidence(run.finding)
-  if (limit !== 'rewoundOffsets') return NONE
-  const commits = confirmedCommits(run).filter(one => one.partition === partitionName(topic, Number(partition)))
-  const highest = commits.find(one => one.offset === offset + amount)
-  const back = commits.find(one => one.offset === offset && one.index > (highest?.index ?? Infinity))
-  return back === undefined ? NONE : { events: [highest!.index, back.index], decisive: back.index, values: [] }
+  const rewind = rewindOf(run.finding, run)
+  return rewind === undefined ? NONE : { events: [rewind.highest, rewind.back], decisive: rewind.back, values: [] }
 }
 
 /** For each process, the last call that controls its consumer, and the last refusal since its last read. */

@@ -232,8 +232,11 @@ describe('a seek', () => {
     expect(after(seek)?.code).not.toBe('seeks-back')
   })
 
-  it('is the decisive step of a rewind, which otherwise ends with its commit', () => {
-    const evidence = { limit: 'rewoundOffsets', amount: 2, id: ID, ...ORDERS, offset: 0 }
+  it.each([
+    ['a failure', { ...ORDERS, offset: 0 }],
+    ['a risk, which names no partition', {}],
+  ])('is the decisive step of a rewind, which otherwise ends with its commit: %s', (_, place) => {
+    const evidence = { limit: 'rewoundOffsets', amount: 2, id: ID, ...place }
     const after = (...steps: Step[]) =>
       explain('limit-exceeded', evidence, [read(A, 0, 1), commits(2), ...steps, commits(0)]).outline
     expect([after(seek), after()].map(outline => outline.map(step => step.endsWith('!')))).toEqual([
