@@ -22,6 +22,7 @@ const COMMAND = /^(?:replay|shrink|diff|report|explain|corpus|add|run)$/
 const PROMPT = /^(?:\W*[$#%>❯➜]|npx|node)$/
 /** Quotes, brackets and punctuation around a pasted word. */
 const AROUND = /^["'`“”‘’«»<(]+|["'`“”‘’«»>),.;:\\]+$/g
+const SEED_WITH_OPTIONS = /\bseed {2,}(\S+) (?:with \{|--)/
 const INVISIBLE = /[\u00ad\u200b\u2060\ufeff]/g
 
 /** @param most the number of runs that the command takes */
@@ -36,10 +37,10 @@ export function pastedNames(words: readonly string[], most: number): PastedNames
   // The text of a failure has both its seed and its token, which repeats the shrunk trial.
   const tokens = found.filter(name => !isPortableSeed(name))
   if (words.length > 1 || tokens.length === 0) return { ...byPosition, names: found }
-  // A seed that is printed with options would be refused without them, whereas the token needs none.
-  const needsOptions = (name: string): boolean =>
-    isPortableSeed(name) && [' with {', ' --'].some(options => visible(words[0]!).includes(name + options))
-  return { ...byPosition, names: found.length > most ? tokens : found.filter(name => !needsOptions(name)) }
+  // In the text of one failure, a seed with options would be refused without them, whereas its token needs none.
+  const withOptions = SEED_WITH_OPTIONS.exec(visible(words[0]!))?.[1]
+  const isOneFailure = tokens.length === 1 && found.every(name => name === withOptions || name === tokens[0])
+  return { ...byPosition, names: found.length > most || isOneFailure ? tokens : found }
 }
 
 const visible = (text: string): string => stripVTControlCharacters(text).replace(INVISIBLE, '')

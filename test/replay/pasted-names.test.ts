@@ -57,6 +57,12 @@ it('the text of a failure gives its token to a command, and all its runs to `reg
   expect(namesIn(text, Infinity)).toEqual([SEED, TOKEN, OTHER_SEED])
 })
 
+it("a seed with options yields only to its own failure's token", () => {
+  const command = `npx trial replay ${TOKEN} --config a.ts`
+  expect(namesIn(`  seed    ${SEED} --ops 5\n  replay  ${command}`, Infinity)).toEqual([TOKEN])
+  expect(namesIn(`${command}\nnpx trial replay ${SEED} --config a.ts`, Infinity)).toEqual([TOKEN, SEED])
+})
+
 it('a damaged seed is not skipped, so that it is refused', () => {
   const damaged = SEED.slice(0, -1)
   expect(namesIn(`seed ${damaged}.`)).toEqual([damaged])
