@@ -14,7 +14,8 @@ interface Rewind {
 export function rewindOf(finding: Finding, run: ServiceRun): Rewind | undefined {
   const { limit, amount = 0, topic, partition, offset } = builtInEvidence(finding)
   if (limit !== 'rewoundOffsets') return undefined
-  const commits = confirmedCommits(run)
+  // A negative offset is kafkajs's way to reset a position, and no rewind.
+  const commits = confirmedCommits(run).filter(one => one.offset >= 0)
   // A risk names only the amount.
   const named = commits.filter(
     one => topic === undefined || (one.partition === partitionName(topic, Number(partition)) && one.offset === offset),
