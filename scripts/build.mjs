@@ -3,8 +3,9 @@
  * date. Compares the contents of files, so a `dist` that was edited, copied or partly deleted is never accepted. The
  * build does not check types, because `npm run typecheck` does.
  */
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -32,9 +33,11 @@ const CLIENT_OUTPUT = [`${CLIENT}.js`, `${CLIENT}.css`, 'reports/page/buttons.js
 /** Folder below `dist` for the state of the build; not part of the package. */
 const NOTES = '.build'
 const COMPILER = 'node_modules/typescript/bin/tsc'
+/** The compiler is written in Go, and would spend half of its time on collecting garbage that fits into memory. */
+const COMPILER_ENV = { GOGC: 'off', GOMEMLIMIT: '1GiB' }
 
 /** Compiles the project below `root`. @returns the exit code of the compiler */
-export function build(root) {
+export async function build(root) {
   if (refusesNode()) return 64
   if (!existsSync(join(root, COMPILER))) {
     console.error('error: the compiler is not installed\nhint: run `npm ci`')
@@ -57,28 +60,32 @@ export function build(root) {
 
   rmSync(stamp, { force: true })
   if (!isWhole) rmSync(join(dist, NOTES), { recursive: true, force: true })
-  const declared = run(join(root, COMPILER), '-p', join(root, 'tsconfig.build.json'))
-  const pruned = declared === 0 ? run(join(root, PRUNER)) : declared
-  const compiled = pruned === 0 ? run(join(root, PROGRAM_BUNDLER)) : pruned
-  if (compiled !== 0) return compiled ?? 1
+  const statuses = await Promise.all([writeDeclarations(root), run(join(root, PROGRAM_BUNDLER))])
+  const failed = statuses.find(status => status !== 0)
+  if (failed !== undefined) return failed
   const declarations = readJson(join(dist, NOTES, 'declarations.json')).files
   removeLeftovers(dist, declarations, modules)
   for (const path of modules) cpSync(join(root, path), join(dist, path))
   for (const path of declarations) fixDeclarations(join(dist, path))
-  const bundled = client.length === 0 ? 0 : run(join(root, CLIENT_BUNDLER))
-  const status = bundled === 0 ? run(join(dist, 'src/stored/write-build-id.js')) : bundled
+  const bundled = client.length === 0 ? 0 : await run(join(root, CLIENT_BUNDLER))
+  const status = bundled === 0 ? await run(join(dist, 'src/stored/write-build-id.js')) : bundled
   if (status === 0) writeFileSync(stamp, JSON.stringify({ input, output: outputOf(dist) }))
-  return status ?? 1
+  return status
+}
+
+async function writeDeclarations(root) {
+  const status = await run(join(root, COMPILER), ['-p', join(root, 'tsconfig.build.json')], COMPILER_ENV)
+  return status === 0 ? run(join(root, PRUNER)) : status
 }
 
 /**
- * Sends the output of the script to stderr, because stdout belongs to the command that starts the build. @returns null
- * when the script was killed
+ * Sends the output of the script to stderr, because stdout belongs to the command that starts the build. @returns its
+ * exit code, or 1 when it was killed
  */
-function run(script, ...args) {
-  const { status, error } = spawnSync(process.execPath, [script, ...args], { stdio: ['ignore', 2, 2] })
-  if (error !== undefined) throw error
-  return status
+async function run(script, args = [], env = {}) {
+  const child = spawn(process.execPath, [script, ...args], { stdio: ['ignore', 2, 2], env: { ...env, ...process.env } })
+  const [status] = await once(child, 'exit')
+  return status ?? 1
 }
 
 /** Paths relative to `root`, with slashes, sorted. */
@@ -148,5 +155,5 @@ function fixDeclarations(path) {
 }
 
 if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(process.argv[1]).href) {
-  process.exitCode = build(fileURLToPath(new URL('..', import.meta.url)))
+  process.exitCode = await build(fileURLToPath(new URL('..', import.meta.url)))
 }

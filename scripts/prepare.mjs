@@ -21,12 +21,12 @@ const isOwnInstallation =
   (project === undefined || realpathSync(project) === realpathSync(root))
 
 if (existsSync(new URL('../node_modules/typescript/package.json', import.meta.url))) {
-  process.exitCode = build(root)
+  process.exitCode = await build(root)
 } else if (isOwnInstallation) {
   console.error('kafka-trial: not compiled, since the compiler is a development dependency: leave out --omit=dev')
 } else {
   // These flags override settings of the outer npm that must not apply to the clone.
   const flags = ['--include=dev', '--ignore-scripts', '--no-global', '--no-dry-run', '--no-json']
   execFileSync('npm', ['ci', ...flags], { cwd: root, stdio: ['ignore', 2, 2], shell: process.platform === 'win32' })
-  process.exitCode = build(root)
+  process.exitCode = await build(root)
 }

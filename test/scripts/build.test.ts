@@ -11,7 +11,7 @@ import { afterAll, beforeEach, expect, it } from 'vitest'
 import { LONG } from '../long.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const { build } = (await import('../../scripts/build.mjs' as string)) as { build: (root: string) => number }
+const { build } = (await import('../../scripts/build.mjs' as string)) as { build: (root: string) => Promise<number> }
 
 const folders: string[] = []
 let root = ''
@@ -22,7 +22,7 @@ function write(path: string, text: string): void {
 }
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
-beforeEach(() => {
+beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), 'kafka-trial-build-'))
   folders.push(root)
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
@@ -37,7 +37,7 @@ beforeEach(() => {
   write('src/index.ts', `import { two } from './two.ts'\nexport const one = two\n`)
   write('src/api/vitest/index.ts', `export { two } from '../../two.ts'\n`)
   write('src/two.ts', 'export const two = new Uint8Array(2)\n')
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
 })
 afterAll(() => folders.forEach(folder => rmSync(folder, { recursive: true, force: true })))
 
@@ -45,31 +45,31 @@ it('writes declarations that TypeScript 5.0 reads', LONG, () => {
   expect(read('dist/src/index.d.ts')).toBe('export declare const one: Uint8Array;\n')
 })
 
-it('keeps only the declarations that public types refer to', LONG, () => {
+it('keeps only the declarations that public types refer to', LONG, async () => {
   write('src/shape.ts', 'export interface Shape { size: number }\n')
   write('src/inner.ts', `import type { Shape } from './shape.ts'\nexport const make = (): Shape => ({ size: 1 })\n`)
   write('src/index.ts', `import { make } from './inner.ts'\nexport const one = make()\n`)
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   const kept = ['index', 'inner', 'shape', 'two'].filter(name => existsSync(join(root, `dist/src/${name}.d.ts`)))
   expect(kept).toEqual(['index', 'shape', 'two'])
 })
 
-it('drops the exports of a module that no public type refers to, with their imports', LONG, () => {
+it('drops the exports of a module that no public type refers to, with their imports', LONG, async () => {
   write('src/shape.ts', 'export type Hidden = 1\n/** In µm. */\nexport type Size = 2\n')
   const exports = 'export const other: Hidden = 1\nexport const two: Width = 2\n'
   write('src/two.ts', `import type { Hidden, Size as Width } from './shape.ts'\n${exports}`)
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   expect(read('dist/src/shape.d.ts')).toBe('/** In µm. */\nexport type Size = 2;\n')
   expect(read('dist/src/two.d.ts')).toBe(
     `import type { Size as Width } from './shape.js';\nexport declare const two: Width;\n`,
   )
 })
 
-it('declares NoInfer where a declaration uses it, once', LONG, () => {
+it('declares NoInfer where a declaration uses it, once', LONG, async () => {
   write('src/two.ts', 'export const two = <T>(value: T, _other: NoInfer<T>): T => value\n')
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   write('src/index.ts', 'export const one = 1\n')
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   expect(read('dist/src/two.d.ts').match(/^type NoInfer<T>/gm)).toHaveLength(1)
 })
 
@@ -80,9 +80,9 @@ it('bundles what entries share into one file, with a source map that embeds no s
   expect([sources, sourcesContent]).toEqual([['../../../src/two.ts'], undefined])
 })
 
-it('maps a call to its own line when the bundler has joined several lines', LONG, () => {
+it('maps a call to its own line when the bundler has joined several lines', LONG, async () => {
   write('src/two.ts', 'export const two = (text: string) =>\n  text\n    .trim()\n    .repeat(2)\n')
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   const lines = read('dist/src/parts/two.js').split('\n')
   const joined = lines.findIndex(line => line.includes('text.trim().repeat(2)'))
   const map = new SourceMap(JSON.parse(read('dist/src/parts/two.js.map')))
@@ -90,33 +90,33 @@ it('maps a call to its own line when the bundler has joined several lines', LONG
   expect(entries).toMatchObject([{ originalLine: 2 }, { originalLine: 3 }])
 })
 
-it('leaves alone what is up to date', LONG, () => {
+it('leaves alone what is up to date', LONG, async () => {
   const before = statSync(join(root, 'dist/src/index.js')).mtimeMs
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   expect(statSync(join(root, 'dist/src/index.js')).mtimeMs).toBe(before)
 })
 
-it('compiles what has changed, and deletes what a deleted source has left', LONG, () => {
+it('compiles what has changed, and deletes what a deleted source has left', LONG, async () => {
   write('src/index.ts', 'export const one = 1\n')
   rmSync(join(root, 'src/two.ts'))
   rmSync(join(root, 'src/api/vitest/index.ts'))
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   expect(read('dist/src/index.js')).toContain('const one = 1;')
   for (const left of ['src/two.d.ts', 'src/parts/two.js', 'src/parts/two.js.map', 'src/api/vitest/index.js'])
     expect(existsSync(join(root, 'dist', left)), left).toBe(false)
 })
 
-it('fixes a file of dist that was edited or deleted', LONG, () => {
+it('fixes a file of dist that was edited or deleted', LONG, async () => {
   write('dist/src/index.js', 'broken')
   rmSync(join(root, 'dist/src/parts/two.js'))
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
   expect(read('dist/src/index.js')).toContain('const one = two')
   expect(read('dist/src/parts/two.js')).toContain('new Uint8Array(2)')
 })
 
-it('fails again and again while a source cannot be parsed', LONG, () => {
+it('fails again and again while a source cannot be parsed', LONG, async () => {
   write('src/index.ts', 'export const one = (\n')
-  expect([build(root), build(root)]).not.toContain(0)
+  expect([await build(root), await build(root)]).not.toContain(0)
   write('src/index.ts', 'export const one = 1\n')
-  expect(build(root)).toBe(0)
+  expect(await build(root)).toBe(0)
 })
