@@ -12,6 +12,7 @@ import { type GuaranteeRow, inTableOrder } from './guarantee-row.ts'
 import { GUARANTEE_ROWS } from './guarantee-rows.ts'
 import type { Lane } from './guarantee-trials.ts'
 import { RowMeasurement, type RowOptions, type RowOutcome, SHRINK_BUDGET } from './measure-row.ts'
+import { SafeRowWorkers } from './safe-row-workers.ts'
 import { ZOOKEEPER_ROWS } from './zookeeper-rows.ts'
 
 /** Trials that a row gets at a time while `timeMs` lasts. */
@@ -49,10 +50,21 @@ export function rowsToRun(
   )
 }
 
+function startSafeRows(asked: GuaranteesOptions, threads: number): SafeRowWorkers {
+  const { rows, baseSeed, plans, isFresh, withoutMechanism, maxSearchTrials, signal } = asked
+  const options = { plans, isFresh, withoutMechanism, ...(maxSearchTrials !== undefined && { maxSearchTrials }) }
+  const workers = new SafeRowWorkers({ rows: inTableOrder(rows), baseSeed, options }, threads)
+  signal?.addEventListener('abort', () => void workers.close(), { once: true })
+  return workers
+}
+
 /** @returns the outcomes in the order of the rows; after an interrupt only of the rows that have begun */
 export async function measureGuarantees(options: GuaranteesOptions): Promise<RowOutcome[]> {
-  const { baseSeed, rows, jobs, signal, onRun } = options
+  const { baseSeed, rows, signal, onRun } = options
   const end = Date.now() + options.timeMs
+  const threadsOfSafeRows = options.timeMs === 0 && !options.isFresh && rows.length > 1 ? options.jobs - 1 : 0
+  const safeRows = startSafeRows(options, threadsOfSafeRows)
+  const jobs = options.jobs - threadsOfSafeRows
   // Each thread compiles the cluster for itself, and this one must do so for the reports. So in a short run it takes
   // the place of a worker. In a long one the other workers would wait for it too often.
   const isShort = options.timeMs === 0 && !(options.withoutMechanism && options.isFresh)
@@ -65,7 +77,8 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
 
   const measureOn = (lane: Lane, place: number) => async (row: GuaranteeRow) => {
     const measurement = new RowMeasurement(row, lane, options)
-    const outcome = await measurement.measure()
+    if (safeRows.has(row)) onRun(row, 'stored plans')
+    const outcome = (await safeRows.outcomeOf(row)) ?? (await measurement.measure())
     if (row.without !== undefined && row.lacks === undefined && !options.withoutMechanism) holding.push(measurement)
     outcomes.set(row, outcome)
     budget?.onResult(place)
@@ -96,7 +109,7 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
     if (timeMs > 0) await runSubjects([parallelSubject(more)], { signal, timeMs })
   } finally {
     budget?.end()
-    await Promise.all(lanes.map(({ pool }) => pool?.close()))
+    await Promise.all([safeRows.close(), ...lanes.map(({ pool }) => pool?.close())])
   }
   return rows.flatMap(row => outcomes.get(row) ?? [])
 }

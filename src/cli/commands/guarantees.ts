@@ -62,7 +62,7 @@ export function defineGuarantees(command: Command): void {
     .addOption(metadataOption())
     .option(
       '--jobs <N>',
-      `threads; default: all processors, half with files, 1 for stored plans; ` +
+      `threads; default: all processors, half with files, 2 for stored plans; ` +
         `without --time at most ${MAX_DEFAULT_JOBS}`,
     )
     .option('--out <DIR>', 'where the HTML table and its reports go', DEFAULT_OUT)
@@ -114,8 +114,8 @@ function addGroup(command: Command, heading: string, options: readonly Option[])
 async function guarantees(files: readonly string[], flags: GuaranteesFlags, output: CliOutput): Promise<ExitCode> {
   // The runs of a user's cluster are so few that the compiler of each thread needs a processor of its own.
   const processors = files.length === 0 ? defaultJobs() : Math.ceil(defaultJobs() / 2)
-  // Stored plans run in this thread, which leaves too little for a worker.
-  const mostJobs = files.length === 0 && flags.isFresh !== true ? 1 : MAX_DEFAULT_JOBS
+  // With stored plans, one worker measures the safe rows in about the time that this thread needs for the rest.
+  const mostJobs = files.length === 0 && flags.isFresh !== true ? 2 : MAX_DEFAULT_JOBS
   const usualJobs = timeOf(flags) > 0 ? processors : Math.min(processors, mostJobs)
   const jobs = flags.jobs === undefined ? usualJobs : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const reporters = openReporters(flags, output, files)
