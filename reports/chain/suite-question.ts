@@ -100,6 +100,26 @@ const isTroubled = (trail: Trail): boolean =>
   (operationOf(trail).completed?.type ?? 'info') === 'info' ||
   trail.links.some(({ effect }) => isRequest(effect) && !isAcknowledged(effect))
 
+/** The values that the diff of a failed assertion has only on its actual side. */
+function unexpectedValues(finding: Finding): string[] {
+  const { diff } = evidenceOf(finding)
+  // A user's own finding may have anything in that field.
+  const lines = Array.isArray(diff) ? diff.map(String) : []
+  const [actual, others] = [true, false].map(isActual =>
+    valuesIn(lines.filter(line => line.startsWith('+') === isActual).join('\n')),
+  )
+  return [...actual!].filter(value => !others!.has(value))
+}
+
+function lastWriterOf(value: string, trails: readonly Trail[]): Trail | undefined {
+  const writes = trails.flatMap(trail =>
+    trail.links.flatMap(({ effect }) =>
+      mayHaveWritten(effect) && valuesIn(effect.given).has(value) ? { trail, at: effect.index } : [],
+    ),
+  )
+  return writes.toSorted((a, b) => a.at - b.at).at(-1)?.trail
+}
+
 function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: Json | undefined, run: SuiteRun) {
   const { finding, plan } = run
   const reader = readers.at(-1) && operationOf(readers.at(-1)!)
@@ -121,9 +141,10 @@ function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: J
     // An operation without an argument may be a write too, as an increment or a lock is.
     return argument !== null || writes.some(({ effect }) => effect.kind !== 'send' || invoked.f !== reader?.invoked.f)
   })
+  const ofWrongValues = unexpectedValues(finding).map(one => lastWriterOf(one, trails))
   // A check of the final state names no operation. Shrinking has not tested those that the trial has added.
   const rankOf = (trail: Trail): number =>
-    isWanted(trail) && (reader !== undefined || finding.anomaly !== CHECK_FAILED)
+    ofWrongValues.includes(trail) || (isWanted(trail) && (reader !== undefined || finding.anomaly !== CHECK_FAILED))
       ? 2
       : reader !== undefined
         ? 0

@@ -79,7 +79,9 @@ function delayText(request: UserRequest, run: ServiceRun): string {
   const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, request))
   const waited = (endedAt ?? stop?.event.time ?? timeline.end) - request.event.time
   if (waited < LATE_US) return ''
-  return endedAt === undefined ? ` in ${duration(waited)}` : ` (after ${duration(waited)})`
+  if (endedAt === undefined) return ` in ${duration(waited)}`
+  // The server may have run the request long before, as when the process is paused.
+  return isAcknowledged(request) ? ` (it gets the response after ${duration(waited)})` : ` (after ${duration(waited)})`
 }
 
 export function headersText(headers: readonly string[] = []): string {

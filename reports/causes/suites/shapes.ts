@@ -107,7 +107,7 @@ function addsUp(write: UserRequest, { links }: Trail): boolean {
 const isDone = (effect: Effect): effect is UserRequest => isWrite(effect) && effect.outcome === 'done'
 
 /** A record was fetched twice, and either the reader applied it both times, or each delivery made a write. */
-export const deliveredTwice: Shape = ({ writers, readers }, run) =>
+export const deliveredTwice: Shape = ({ writers, readers, trails }, run) =>
   writers.flatMap(trail => {
     const { links } = trail
     const writesAfter = (link: TrailLink): UserRequest[] =>
@@ -142,12 +142,27 @@ export const deliveredTwice: Shape = ({ writers, readers }, run) =>
       const added = writes.filter(
         (one): one is UserRequest => !!one && isWrite(one) && !isAssignment(one) && addsUp(one, trail),
       )
-      const [, harmed] = added
+      const ofSink = links.filter(
+        ({ after, effect }) =>
+          (after === first || after === second) &&
+          mayHaveWritten(effect) &&
+          isSameSink(effect.writes[0]!, handlerWrite?.writes[0] ?? ''),
+      )
+      const harmed = exceedRecords(ofSink, trails) ? added[1] : undefined
       // A reader that asks no server has its result from the records themselves.
       const isAside = handlerWrite !== undefined && !isOfReader && isUnread(handlerWrite, trail, run)
       return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, harmed, isAside }]
     })
   })
+
+/** A write that was recognized by a value may be for any record of its fetch that has this value. */
+function exceedRecords(writes: readonly TrailLink[], trails: readonly Trail[]): boolean {
+  const mayBeFor = ({ origin, links }: Trail): boolean =>
+    writes.some(
+      ({ value, after }) => origin.values.includes(value!) && links.some(({ effect }) => effect === after!.effect),
+    )
+  return writes.length > trails.filter(mayBeFor).length
+}
 
 const readsWholeLog = (reader: Trail, { effect }: Trail['links'][number]): boolean =>
   effect.index > reader.origin.since && !reader.links.some(isDirect)

@@ -64,3 +64,38 @@ describe("a repeated write under a user's own check", () => {
     expect(twice().refusedBeside(twice()).cause).toBeUndefined()
   })
 })
+
+describe('records with equal values, of which the first is delivered twice', () => {
+  const insert = (account: string, total: number): string => `INSERT INTO totals VALUES ('${account}', ${total})`
+  const handedOver = (...writes: string[]): SuiteTrace => {
+    const trace = new SuiteTrace().invoke(1, 'use', ['dee', 1]).send(1, 'dee 1', 0).end(1)
+    trace.fetch(2, 0).sql(2, insert('dee', 1), 'INSERT 0 1')
+    trace.invoke(1, 'use', ['dee', 1]).send(1, 'dee 1', 1).end(1)
+    trace.invoke(1, 'use', ['ann', 1]).send(1, 'ann 1', 2).end(1).fetch(3, 0, 2)
+    for (const sql of [...writes, insert('ann', 1)]) trace.sql(3, sql, 'INSERT 0 1')
+    return trace
+  }
+
+  it('are called written twice only if there are more writes than records', () => {
+    expect(handedOver(insert('dee', 2)).refused().cause).toBeUndefined()
+    expect(handedOver(insert('dee', 2), insert('dee', 3)).refused().cause).toBe('not-idempotent')
+  })
+
+  it('do not lead to a write that has more values of another record in the same fetch', () => {
+    const [first] = handedOver(insert('dee', 2)).question().trails
+    expect(first!.links.flatMap(({ effect }) => (effect.kind === 'statement' ? effect.given : []))).toEqual([
+      insert('dee', 1),
+      insert('dee', 2),
+    ])
+  })
+})
+
+it('marks the last write of a value that an assertion did not expect', () => {
+  const trace = new SuiteTrace()
+  const set = (value: number): string => `UPDATE totals SET total = ${value}`
+  for (let value = 71; value < 80; value++) trace.invoke(1, 'set', value).sql(1, set(value), 'UPDATE 1').end(1)
+  const diff = ['+ actual - expected', '  {', '+   dee: 71', '-   dee: 72', '  }']
+  const { statements } = trace.refused(true, ['table *'], diff)
+  expect(statements).toContain(set(71))
+  expect(statements).not.toContain(set(72))
+})

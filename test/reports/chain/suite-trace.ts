@@ -149,10 +149,10 @@ export class SuiteTrace {
   }
 
   /** Explains a finding of the user's `check`. @param passesAlone the verdict of the control run */
-  refused(passesAlone = true, consulted = ['table *']) {
+  refused(passesAlone = true, consulted = ['table *'], diff: string[] = []) {
     const control = () => ({ attempts: [], inputs: [], hasStalled: false, isValid: passesAlone })
     return this.explained(
-      findingOf(SMALL.workload, { anomaly: 'check-failed', title: '', consulted }),
+      findingOf(SMALL.workload, { anomaly: 'check-failed', title: '', consulted, evidence: { diff } }),
       undefined,
       control,
     )

@@ -18,6 +18,13 @@ const fault = (id: number, kind: string, hosts: string[]) =>
 const linesOf = (story: ReturnType<typeof buildStory>): string[] =>
   story.map(({ text, isOnChain }) => `${isOnChain ? '>' : ' '} ${text.replaceAll(' (billing)', '')}`)
 
+it('does not say that a statement took effect late if only its response did', () => {
+  const run = read().query(1_100_000, A, INSERT, null)
+  const end = { id: 0, result: 'INSERT 0 1', error: null, isOpen: false, source: null }
+  const { story } = runOf(run.observe(6_100_000, A, { kind: 'service-query-ended', ...end }), NEVER)
+  expect(story[1]!.text).toContain('which changes 1 row (it gets the response after 5 s)')
+})
+
 describe('a statement without a response', () => {
   const asking = () =>
     read().observe(1_100_000, A, { kind: 'service-queried', id: 0, connection: 0, link: 7, sql: INSERT, source: null })

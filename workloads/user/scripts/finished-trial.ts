@@ -37,7 +37,7 @@ export interface LoggedRecord {
 export interface FinishedTrial {
   /** The operations of the reference producers and the final reader, and those that `context.record` added. */
   readonly history: History
-  /** For each `topic-partition` the records of the final drain, by offset. */
+  /** For each `topic-partition` the records of the final drain, by offset, without the copies of `repeatedEvents`. */
   readonly log: { readonly [key: string]: readonly LoggedRecord[] }
   /** The rows of the database that `context.transaction` changes. */
   readonly database: ReadonlyMap<string, unknown>
