@@ -164,6 +164,39 @@ describe('a row', () => {
   })
 })
 
+describe('the safe rows on a worker thread', () => {
+  const measured = async (options: Partial<GuaranteesOptions>): Promise<RowOutcome[]> => {
+    // Only the built program has worker threads.
+    const built = await import('../../dist/bench/for-scripts.js' as string)
+    const outcomes: RowOutcome[] = []
+    const onNextRow = (outcome: RowOutcome): void => void outcomes.push(outcome)
+    await outcomeOf(quick, { rows: [row('acks-1'), quick], onNextRow, ...options }, built.measureGuarantees)
+    return outcomes
+  }
+
+  it('have the outcomes that this thread gives them', LONG, async () => {
+    const phases: string[] = []
+    const onRun = ({ id }: GuaranteeRow, phase: string): void => void (id === quick.id && phases.push(phase))
+    const [, safe] = await measured({ jobs: 2, onRun })
+    const [, expected] = await measured({ jobs: 1 })
+    const essence = ({ verdict, totals, control }: RowOutcome) => [verdict, totals.virtualUs, control?.token]
+    expect(essence(safe!)).toEqual(essence(expected!))
+    expect(safe).toMatchObject({ verdict: 'holds' })
+    expect(safe!.row).toBe(quick)
+    // This thread has only waited for the row.
+    expect(phases).toEqual(['stored plans'])
+  })
+
+  it('do not hold if they are interrupted', LONG, async () => {
+    const interrupt = new AbortController()
+    const verdicts: string[] = []
+    const onRun = ({ id }: GuaranteeRow): void => (id === quick.id ? interrupt.abort() : undefined)
+    const onRow = ({ verdict }: RowOutcome): void => void verdicts.push(verdict)
+    await measured({ rows: [quick, row('share-group')], jobs: 2, signal: interrupt.signal, onRun, onRow })
+    expect(verdicts).toEqual(['unproven'])
+  })
+})
+
 describe('in ZooKeeper mode', () => {
   const zookeeperRow = (id: string): GuaranteeRow => ZOOKEEPER_ROWS.find(one => one.id === id)!
 
