@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import { checksOf } from './browser/checks.mjs'
 import { LABELS } from './browser/check-looks.mjs'
-import { KEYBOARD } from './browser/check-small.mjs'
+import { KEYBOARD, UNITS } from './browser/check-small.mjs'
 import { checkSpeed } from './browser/check-speed.mjs'
 import { ControlList } from './browser/control-list.mjs'
 import {
@@ -135,7 +135,7 @@ async function lookOnce(check, page, { name, browser, start }) {
   const result = await runCheck(check, page)
   if (result.isSkipped) return
   // These look at many pages whose other controls no check uses.
-  if (![FIRST_SCREEN, STEPS, ...(page.recipe === SHRUNK ? [] : KEYBOARD)].includes(check))
+  if (![FIRST_SCREEN, STEPS, UNITS, ...(page.recipe === SHRUNK ? [] : KEYBOARD)].includes(check))
     controls.add(`${browser}, ${page.kind}`, { ...result, check, recipe: page.recipe })
   tell(name, result.problem, start)
   if (LABELS.includes(check) && result.problem === null) drawn.add(failureOf(page.file))

@@ -1,6 +1,7 @@
 /** Renders the skeleton of every HTML report, with its style, its script, and a CSP that forbids external resources. */
 import { createHash } from 'node:crypto'
 import { escapeHtml } from '../html/escape.ts'
+import { splitAtAmounts } from './unbroken.ts'
 
 export interface PageFrame {
   /** Plain text, like the description: mail clients and search engines show both. */
@@ -29,11 +30,21 @@ export function framePage({ title, description, style, body, script }: PageFrame
 <style>${style}</style>
 </head>
 <body>
-${body}
+${withWholeAmounts(body)}
 ${code === '' ? '' : `<script>${code}</script>\n`}</body>
 </html>
 `
 }
+
+/** Keeps each number beside its unit. Scripts and pictures can hold no HTML, and do not wrap. */
+const withWholeAmounts = (html: string): string =>
+  html.replace(/<(script|svg)\b.*?<\/\1>|<[^>]*>|[^<]+/gs, piece =>
+    piece.startsWith('<')
+      ? piece
+      : splitAtAmounts(piece)
+          .map((part, index) => (index % 2 === 0 ? part : `<no-break>${part}</no-break>`))
+          .join(''),
+  )
 
 /** Returns a Content Security Policy that allows only this style and this script. */
 function policyOf(css: string, code: string): string {

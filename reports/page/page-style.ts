@@ -25,7 +25,8 @@ button { background: var(--card); border: 1px solid var(--line); border-radius: 
 button:hover { border-color: var(--dim); }
 summary { cursor: pointer; color: var(--dim); }
 :focus-visible { outline: 2px solid var(--accent); outline-offset: 1px; }
-.nb { white-space: nowrap; }
+.nb, no-break { white-space: nowrap; }
+no-break { display: contents; }
 .dim { color: var(--dim); }
 .js, .js-only { display: none; }
 :root.scripted .js { display: inline-block; }

@@ -2,14 +2,14 @@
 import { escapeHtml } from '../html/escape.ts'
 import { codeSpans } from './code-spans.ts'
 import { shownTime } from './shown-time.ts'
-import { unbrokenParts } from './unbroken.ts'
+import { splitAtNames } from './unbroken.ts'
 
 const unbroken = (text: string): string =>
-  unbrokenParts(text)
+  splitAtNames(text)
     .map((part, index) => (index % 2 === 0 ? escapeHtml(part) : `<span class="nb">${part}</span>`))
     .join('')
 
-/** Escaped text in which names and amounts stay on one line, and words between backticks are code. */
+/** Escaped text in which names stay on one line, and words between backticks are code. */
 export function sentence(text: string): string {
   return codeSpans(text)
     .map(unbroken)

@@ -41,6 +41,10 @@ const { openPage, PHONE, WIDE } = (await import('./open-page.mjs' as string)) as
   PHONE: Size
   WIDE: Size
 }
+const { checkUnits, SMALL } = (await import('./check-small.mjs' as string)) as {
+  checkUnits(opened: { page: Page }): Promise<void>
+  SMALL: Size
+}
 
 interface Results {
   readonly page: string
@@ -139,6 +143,9 @@ try {
       await checkLooks(page, axe)
       await page.close()
     }
+  const small = await openPage(browser, resolve(results.page), { size: SMALL })
+  await checkUnits({ page: small })
+  await small.close()
   await checkLinks(browser, results)
   console.log('the page of guarantees is readable, and links to every report')
 } finally {

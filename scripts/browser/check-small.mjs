@@ -1,9 +1,9 @@
-/** Uses a report with the keyboard alone, in a window of 360 px. */
+/** Reads a report in a window of 360 px, and uses it with the keyboard alone. */
 import assert from 'node:assert/strict'
-import { deafTo } from './break-page.mjs'
+import { deafTo, onceBuilt } from './break-page.mjs'
 import { eventually, openTab, settle } from './open-page.mjs'
 
-const SMALL = { width: 360, height: 640 }
+export const SMALL = { width: 360, height: 640 }
 
 /** Runs in the page. @returns the elements of the open tab whose text is cut */
 function cutElements() {
@@ -88,9 +88,65 @@ async function checkScrollingKeys({ page }) {
   await eventually(page, () => document.querySelector('.picture').scrollLeft > 0, 'an arrow key scrolls the picture')
 }
 
+/** Runs in the page. @returns the text around each number whose unit is on the next line, or may wrap to it */
+function breakableUnits() {
+  const isInline = one => ['inline', 'contents'].includes(getComputedStyle(one).display)
+  const blockOf = one => (isInline(one) ? blockOf(one.parentElement) : one)
+  // A number and its unit may be in different nodes.
+  const blocks = new Map()
+  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+  for (let node = walker.nextNode(); node !== null; node = walker.nextNode()) {
+    const block = blockOf(node.parentElement)
+    if (!block.checkVisibility() || node.parentElement.closest('svg, select') !== null) continue
+    if (!blocks.has(block)) blocks.set(block, [])
+    for (let at = 0; at < node.length; at++) blocks.get(block).push({ node, at })
+  }
+  const boxOf = ({ node, at }) => {
+    const range = new Range()
+    range.setStart(node, at)
+    range.setEnd(node, at + 1)
+    return range.getBoundingClientRect()
+  }
+  const beforeUnit = /(?<=\b\d+) (?=(?:[mµ]?s|min|h|(?:second|minute|hour|day|byte)s?|[kKMG]i?B|%)(?!\.?\w))/g
+  return [...blocks.values()].flatMap(letters => {
+    const text = letters.map(({ node, at }) => node.data[at]).join('')
+    const canBreak = ({ index }) =>
+      getComputedStyle(letters[index].node.parentElement).textWrapMode !== 'nowrap' ||
+      boxOf(letters[index + 1]).top > boxOf(letters[index - 1]).bottom - 1
+    return [...text.matchAll(beforeUnit)]
+      .filter(canBreak)
+      .map(({ index }) => text.slice(Math.max(0, index - 30), index + 8))
+  })
+}
+
+export async function checkUnits({ page }) {
+  const found = new Set()
+  const look = async () => {
+    await page.$$eval('details', all => all.forEach(one => (one.open = true)))
+    await settle(page)
+    for (const text of await page.evaluate(breakableUnits)) found.add(text)
+  }
+  await look()
+  for (const step of await page.$$('aside a.step')) {
+    await step.evaluate(one => one.click())
+    await look()
+  }
+  for (const id of await page.$$eval('.panel', panels => panels.map(panel => panel.id))) {
+    await openTab(page, id)
+    await look()
+  }
+  assert.deepEqual([...found], [], 'no number can break from its unit')
+}
+
 const small = (name, run, broken) => ({ name: `at 360 px, ${name}`, run, options: { size: SMALL }, broken })
 
 export const VALUES = small('every value is whole or opens by keyboard', checkValues, deafTo(['click']))
+const looseUnit = onceBuilt(`document.querySelector('main').append('after 36', ' s')`)
+export const UNITS = {
+  ...small('no number breaks from its unit', checkUnits, looseUnit),
+  kinds: ['run', 'history', 'campaign'],
+  isChromiumOnly: true,
+}
 export const KEYBOARD = [
   VALUES,
   small('the focus stays in view, and Back retraces "Why"', checkFocus, deafTo(['click', 'hashchange'])),

@@ -7,7 +7,7 @@ import { LINKS } from './check-links.mjs'
 import { ACCESS, LABELS, SILENCE } from './check-looks.mjs'
 import { MOVING } from './check-moving.mjs'
 import { COPYING, NARROW, OPERATIONS, PAGE } from './check-page.mjs'
-import { KEYBOARD, VALUES } from './check-small.mjs'
+import { KEYBOARD, UNITS, VALUES } from './check-small.mjs'
 import '../run-typescript.mjs'
 
 const { USER_CODE } = await import('./check-user-code.ts')
@@ -27,6 +27,7 @@ const EVERY = [
   ...PAGE,
   NARROW,
   ...KEYBOARD,
+  UNITS,
   SILENCE,
   ...LABELS,
   ...ACCESS,
@@ -40,10 +41,10 @@ export function checksOf(purpose) {
   if (purpose === 'failure') return [FIRST_SCREEN, STEPS, VALUES]
   if (purpose === 'own') return [FIRST_SCREEN, STEPS, TABS, OWN_FINDING, NARROW]
   if (purpose === 'drawing') return [...LABELS, FAULTS]
-  if (purpose === 'looks') return [PANELS, COPYING, NARROW, VALUES, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'looks') return [PANELS, COPYING, NARROW, VALUES, UNITS, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'service')
-    return [FIRST_SCREEN, STEPS, TABS, USER_CODE, NARROW, ...KEYBOARD, ...LABELS, ACCESS[0], ACCESS[3]]
+    return [FIRST_SCREEN, STEPS, TABS, USER_CODE, NARROW, ...KEYBOARD, UNITS, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'long') return [LOGS, OPERATIONS, ...LABELS]
-  if (purpose === 'suite') return [FIRST_SCREEN, STEPS, ...KEYBOARD]
+  if (purpose === 'suite') return [FIRST_SCREEN, STEPS, ...KEYBOARD, UNITS]
   return EVERY.filter(({ kinds = ['run'] }) => kinds.includes(purpose))
 }

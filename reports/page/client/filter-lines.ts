@@ -1,4 +1,5 @@
 /** Filters the lists in the tabs to the latest entries up to the cursor, and highlights those since the previous step. */
+import { render } from 'preact'
 import { firstAtLeast } from '../search-sorted.ts'
 import { shownTime } from '../shown-time.ts'
 import { element, tabOf, type Tabs } from './tabs.ts'
@@ -39,7 +40,7 @@ export function filterLines({ panels, bar }: Tabs, view: TimeView): void {
       while (!withAll.checked && shown.length > MIN_SHOWN && app.offsetHeight > innerHeight)
         shown.shift()!.hidden = true
       const part = shown.length < done.length ? `the last ${shown.length} of ` : ''
-      status.textContent = `${part}${done.length} until ${shownTime(cursor)}`
+      render(`${part}${done.length} until ${shownTime(cursor)}`, status)
     }
   }
   let shownFor = ''

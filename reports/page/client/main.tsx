@@ -25,8 +25,10 @@ import { markSteps, revealStep } from './story-steps.ts'
 import { makeTabs, type Tabs } from './tabs.ts'
 import { TimeView } from './time-view.ts'
 import { WhatIfRuns } from './what-if.tsx'
+import { keepAmountsWhole } from './whole-amounts.ts'
 
 async function start(): Promise<void> {
+  keepAmountsWhole()
   listenToPageButtons()
   const packed = document.getElementById('data')?.textContent ?? ''
   const tabs = makeTabs()

@@ -56,9 +56,7 @@ it('a risk names the host whose clock is wrong', async () => {
 
 it('the page has both values of a condition, and escapes the title of a risk', async () => {
   const { file } = await merged(RESULTS, 'html')
-  expect(file.replaceAll('<span class="nb">', '')).toMatch(
-    />latency<.*pill ok">80 ms<.*pill warn">120 ms<\/span> \(risk\)</,
-  )
+  expect(file.replace(/<\/?no-break>/g, '')).toMatch(/>latency<.*pill ok">80 ms<.*pill warn">120 ms \(risk\)</)
   expect(file).toContain('&lt;i&gt;')
 })
 
