@@ -1,7 +1,11 @@
 /** Tests which risks a campaign lists beside its failures. */
 import { expect, it } from 'vitest'
 import type { CampaignOutcome } from '../../src/campaign/campaign-outcome.ts'
-import { distinctRisks, risksOf } from '../../src/campaign/campaign-risks.ts'
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { risksHtml } from '../../reports/html/conditions-html.ts'
+import { distinctRisks, riskKey, risksOf } from '../../src/campaign/campaign-risks.ts'
+import { printServices } from '../../src/campaign/summary/service-summary.ts'
+import type { SummaryOutput } from '../../src/campaign/summary/summary-output.ts'
 
 it.each([
   ['a', 'never-handled', 'commit-before-work', 0],
@@ -49,4 +53,17 @@ it.each([
 
 it('names the client whose known bug has fired', () => {
   expect(distinctRisks(outcomeWith([{ ...LOSS, clientBug: 'kafkajs 2.2.4' }]))[0]!.text).toContain('kafkajs 2.2.4')
+})
+
+it('the terminal and the page give the cause, the line and the fix from the report of a risk', () => {
+  const risk = { limit: 'ordered', amount: 1, text: 'late', token: null, command: 'trial replay' } as const
+  const cause = causeOf('commit-before-work', 'It committed first.', {}, 'main.ts:26')
+  const riskReports = { [riskKey(risk)]: { report: null, causes: [cause] } }
+  const workloads = { a: { invalid: 1, damage: [risk] } }
+  const outcome = { failures: [], workloads, riskReports } as unknown as CampaignOutcome
+  const lines: string[] = []
+  const output = { style: (_: string, text: string) => text, line: (text: string) => lines.push(text) }
+  printServices(outcome, output as unknown as SummaryOutput)
+  for (const shown of [lines.join('\n'), risksHtml(distinctRisks(outcome), String)])
+    for (const part of [cause.code, cause.text, cause.source!, cause.fix!]) expect(shown).toContain(part)
 })

@@ -1,4 +1,5 @@
 /** Prints in full what the verdict on a service without failures covers, and what it does not. */
+import { causeLines } from '../../../reports/text/cause-lines.ts'
 import { count, listed } from '../../base/text/words.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
 import { distinctRisks } from '../campaign-risks.ts'
@@ -99,8 +100,9 @@ export function coveredParts({ planned, tried, pruned, otherTrials }: Sweep): re
 
 function printRisks(name: string, outcome: CampaignOutcome, output: SummaryOutput): void {
   const risks = distinctRisks(outcome).filter(({ workload }) => workload === name)
-  for (const { text, command, report } of risks) {
+  for (const { text, command, report, causes } of risks) {
     printField('risk', [`${text}: ${command}`], output)
+    for (const line of causeLines(causes, false)) printField('', [line.trim()], output)
     if (report !== null) printField('', [`its report: ${report}`], output)
   }
   const entries = risks
