@@ -3,6 +3,7 @@
  * counts by them, and stored results have their names.
  */
 import type { EXCEPTIONS } from './catalogue/exceptions.ts'
+import type { Rewind } from './evidence/of-services.ts'
 
 interface Exemption {
   readonly exception: keyof typeof EXCEPTIONS
@@ -159,6 +160,8 @@ export interface AllowedDamage {
   readonly amount: number
   /** The id of a record or request that shows it. */
   readonly id?: number
+  /** The commit that `rewoundOffsets` has measured. */
+  readonly rewind?: Rewind
   /** A sentence without its full stop. */
   readonly text: string
 }

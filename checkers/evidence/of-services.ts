@@ -54,6 +54,9 @@ type Repeated =
     })
   | State
 
+/** A commit has moved the offset of a group back. `partition` is a name such as `orders-0`. */
+export type Rewind = { group: string; partition: string; from: number; to: number }
+
 export type ReorderedWrites = {
   place: string
   /** When the writes of the later and of the earlier record were committed; only for tables. */
@@ -103,7 +106,13 @@ export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'ne
     'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
     'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
     'limit-exceeded': Partial<Position> &
-      Pick<BaselineEvidence, 'accept'> & { limit: string; amount: number; id?: number; account?: AccountEvidence }
+      Pick<BaselineEvidence, 'accept'> & {
+        limit: string
+        amount: number
+        id?: number
+        account?: AccountEvidence
+        rewind?: Rewind
+      }
     /** Here `place` is the source line of the assertion. */
     'check-failed': { place: string | null; diff: readonly string[] }
   }

@@ -8,6 +8,7 @@ import { buildStory } from '../../reports/story/build-story.ts'
 import { acceptingSetting } from '../../reports/story/finding-fields.ts'
 import type { Observation } from '../../src/simulator/api/observation.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
+import { riskFinding } from '../../src/trial/users/damage-risks.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
@@ -220,6 +221,22 @@ describe('a stall', () => {
   })
 })
 
+const REWIND = { group: 'billing', partition: 'orders-0', from: 2, to: 0 }
+
+it.each([
+  ['partition', { partition: 1 }],
+  ['group', { groupId: 'mail' }],
+  ['offset', { to: 1 }],
+])('the story of a risk does not mark a rewind of the same size with another %s', (_, other) => {
+  const rewind = (host: string, { groupId = 'billing', partition = 0, to = 0 }) =>
+    [to + 2, to].map(offset =>
+      observe(host, { kind: 'client-committed', ...MEMBER, groupId, offsets: [{ ...ORDERS, partition, offset }] }),
+    )
+  const { evidence } = riskFinding('billing', { limit: 'rewoundOffsets', amount: 2, rewind: REWIND, text: 'back' })
+  const { outline } = explain('limit-exceeded', evidence, [...rewind(B, other), ...rewind(A, {})])
+  expect(outline.filter(step => step.endsWith('!'))).toEqual([expect.stringContaining(A)])
+})
+
 describe('a seek', () => {
   const seek = observe(A, { ...CONTROL, call: 'seek', partitions: [0], offset: 0 })
   const commits = (offset: number) =>
@@ -232,11 +249,8 @@ describe('a seek', () => {
     expect(after(seek)?.code).not.toBe('seeks-back')
   })
 
-  it.each([
-    ['a failure', { ...ORDERS, offset: 0 }],
-    ['a risk, which names no partition', {}],
-  ])('is the decisive step of a rewind, which otherwise ends with its commit: %s', (_, place) => {
-    const evidence = { limit: 'rewoundOffsets', amount: 2, id: ID, ...place }
+  it('is the decisive step of a rewind, which otherwise ends with its commit', () => {
+    const evidence = { limit: 'rewoundOffsets', amount: 2, id: ID, rewind: REWIND }
     const after = (...steps: Step[]) =>
       explain('limit-exceeded', evidence, [read(A, 0, 1), commits(2), ...steps, commits(0)]).outline
     expect([after(seek), after()].map(outline => outline.map(step => step.endsWith('!')))).toEqual([

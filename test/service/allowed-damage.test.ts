@@ -112,7 +112,8 @@ it('the report of records in a topic without a role tells of the first one', LON
 
 it('a committed offset that moves back is seen on the wire', LONG, async () => {
   const { findings } = await runUnder(notices('rewinds', { limits: { rewoundOffsets: 3 } }), {})
-  expect(findings).toMatchObject([{ anomaly: 'limit-exceeded', evidence: { limit: 'rewoundOffsets', amount: 4 } }])
+  const evidence = { limit: 'rewoundOffsets', amount: 4, rewind: { partition: 'notices-0' } }
+  expect(findings).toMatchObject([{ anomaly: 'limit-exceeded', evidence }])
 })
 
 it('a seek of kafkajs is named with its line, in the risk and in the story of its duplicates', LONG, async () => {

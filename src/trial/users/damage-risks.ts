@@ -44,7 +44,7 @@ export const damageLines = (service: string, damage: readonly AllowedDamage[] = 
 
 /** Returns the risk of a valid trial as the subject of its report. */
 export function riskFinding(workload: string, risk: AllowedDamage): Finding {
-  const { limit, amount, id, text } = risk
+  const { limit, amount, id, rewind, text } = risk
   return {
     anomaly: 'limit-exceeded',
     checker: workload,
@@ -54,7 +54,7 @@ export function riskFinding(workload: string, risk: AllowedDamage): Finding {
     guarantee: null,
     title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
     contradiction: '',
-    evidence: { limit, amount, ...(id !== undefined && { id }) },
+    evidence: { limit, amount, ...(id !== undefined && { id }), ...(rewind && { rewind }) },
     steps: [],
   }
 }

@@ -182,7 +182,9 @@ describe('a committed offset', () => {
     const model = { handle: bills, allowed: ['handled-twice'], trial: { backwardCommits: log.backwardCommits } }
     expect(await verdictOf(model, TWICE)).toMatchObject({
       outcome: 'valid',
-      risks: [{ limit: 'rewoundOffsets', amount: 9 }],
+      risks: [
+        { limit: 'rewoundOffsets', amount: 9, rewind: { group: 'shop', partition: 'orders-0', from: 11, to: 2 } },
+      ],
     })
   })
 

@@ -211,6 +211,7 @@ function largestRewind({ backwardCommits = [], steps }: RunObservation): readonl
   const all = backwardCommits.map(({ group, partition, from, to, seek }): Damage => ({
     limit: 'rewoundOffsets',
     amount: from - to,
+    rewind: { group, partition, from, to },
     step: steps.find(({ record }) => record?.offset === to && `${record.topic}-${record.partition}` === partition),
     text:
       `the committed offset of group ${group} in ${partition} moved from ${from} back to ${to}` +
@@ -326,7 +327,7 @@ export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
     .map(({ step, account: _account, ...risk }): AllowedDamage => ({ ...risk, ...(step && { id: step.id }) }))
   const findings = all
     .filter(damage => damage.amount > (limitOf(damage) ?? Infinity))
-    .map(({ limit, amount, text, step, account, accept }): UserFinding => {
+    .map(({ limit, amount, text, step, account, accept, rewind }): UserFinding => {
       const { record } = step ?? {}
       const position = record && { topic: record.topic, partition: record.partition, offset: record.offset }
       const example = step && { id: step.id, ...position }
@@ -340,7 +341,14 @@ export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
           limits[limit] === undefined
             ? `That does not happen without faults. If it is intended, ${declaration}`
             : `\`limits.${limit}\` allows ${limits[limit]} in a trial.`,
-        evidence: { limit, amount, ...example, ...(account && { account }), ...(accept && { accept }) },
+        evidence: {
+          limit,
+          amount,
+          ...example,
+          ...(account && { account }),
+          ...(accept && { accept }),
+          ...(rewind && { rewind }),
+        },
         records: position ? [position] : [],
       }
     })
