@@ -21,7 +21,9 @@ export interface Mistake {
 export const MISTAKES = {
   'commit-before-work': {
     harm: 'loss',
-    evidence: "The offset was committed before the record's write began, and the process ended or the write failed.",
+    evidence:
+      "The offset was committed before the record's write began. The process ended, or the write failed or was " +
+      'overtaken.',
     fix:
       'Commit the offset after the work has succeeded. If the client commits by itself, await the work in the ' +
       'handler, or switch automatic commits off.',

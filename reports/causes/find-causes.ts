@@ -20,7 +20,7 @@ import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './losses/dropped-by-client.ts'
 import { expiredCredential } from './stalls/expired-credential.ts'
 import { seeksBack } from './stalls/fetch-controls.ts'
-import { keyInParallel } from './state/key-order.ts'
+import { keyInParallel, passedAfterCommit } from './state/key-order.ts'
 import { lostByKafka } from './cluster/lost-by-kafka.ts'
 import { lostRequest } from './losses/lost-request.ts'
 import { lostSend } from './losses/lost-send.ts'
@@ -70,6 +70,7 @@ const DETECTORS: readonly Detector[] = [
   overtakenRow,
   unreadResult,
   keyInParallel,
+  passedAfterCommit,
   droppedByClient,
   lostByKafka,
   lostSend,

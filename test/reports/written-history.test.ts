@@ -237,6 +237,35 @@ it.each([
   expect(outline.filter(step => step.endsWith('!'))).toEqual([expect.stringContaining(A)])
 })
 
+describe('a write that comes after that for a later record, by another process', () => {
+  const REORDERED = { id: ID, key: 'k', ...ORDERS, offset: 0, later: { id: ID + 1, offset: 1 }, place: 'table bills' }
+  const insert = (host: string, id: number, table = 'bills') =>
+    sql(host, `INSERT INTO ${table} VALUES (${id})`, 'INSERT 0 1')
+  const commit: Step = (run, time) => run.commit(time, A, 1, 'a.js:5')
+  const overtaken = [read(B, 1), insert(B, ID + 1), insert(A, ID)]
+  const causeOf = (steps: readonly Step[], more = {}) =>
+    explain('out-of-order', { ...REORDERED, ...more }, [read(A, 0), ...steps]).cause
+
+  it('is explained by the commit before it', () => {
+    const cause = { code: 'commit-before-work', source: 'a.js:5', evidence: { id: ID, laterId: ID + 1, committed: 1 } }
+    expect(causeOf([commit, ...overtaken])).toMatchObject(cause)
+  })
+
+  it.each([
+    ['the commit follows the write', [...overtaken, commit], {}],
+    ['the other process has got the record too', [commit, read(B, 0), ...overtaken], {}],
+    ['the other process began before the commit', [overtaken[0]!, commit, ...overtaken.slice(1)], {}],
+    ['the record was in an outbox before the commit', [insert(A, ID, 'outbox'), commit, ...overtaken], {}],
+    [
+      'it has overwritten the row, which a later commit would not prevent',
+      [commit, ...overtaken],
+      { isOverwrite: true },
+    ],
+  ])('is not explained by a commit if %s', (_, steps, more) => {
+    expect(causeOf(steps, more)?.code).not.toBe('commit-before-work')
+  })
+})
+
 describe('a seek', () => {
   const seek = observe(A, { ...CONTROL, call: 'seek', partitions: [0], offset: 0 })
   const commits = (offset: number) =>
