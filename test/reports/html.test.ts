@@ -86,7 +86,7 @@ describe('the page of a campaign', () => {
       '<b>Replay this failure:</b></p><div class="command"><pre tabindex="0">trial replay t1</pre><button',
       'its unsynced writes)</span></td><td class="number">3</td>',
       '<td>disk-full: <span class="dim">',
-      '2 h of virtual time in 5 s: 2 trials and 100 events a second.',
+      '<no-break>2 h</no-break> of virtual time in <no-break>5 s</no-break>: 2 trials and 100 events a second.',
     ])
       expect(tame).toContain(part)
     const evil = page('<script>"\'&')
