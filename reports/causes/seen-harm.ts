@@ -1,18 +1,10 @@
 /** Decides whether a user's own rule can have seen the harm of a mistake. Harm to an audit log may explain nothing. */
 import type { Finding } from '../../checkers/contract.ts'
-import { isSameSink, parseSink } from '../../src/base/names/sink-name.ts'
 import type { FindingQuestion } from '../chain/chain.ts'
+import { covers } from '../chain/consulted.ts'
 import { type Effect, isRequest } from '../chain/effects.ts'
 import { isDirect, type TrailLink } from '../chain/trails.ts'
 import { directRequests, type Suspicion } from './suites/suspicion.ts'
-
-/** A star stands for any name, both in what a check has read and in the sink of many keys. */
-function covers(consulted: string, sink: string): boolean {
-  if (consulted.endsWith(' *')) return sink.startsWith(consulted.slice(0, -1))
-  if (parseSink(sink).kind !== 'key') return isSameSink(consulted, sink)
-  const [one, other] = [consulted, sink].map(key => key.split('*')[0]!)
-  return one === other || (sink.includes('*') && one!.startsWith(other!))
-}
 
 export function isHarmSeen({ harmed, trails }: Suspicion, question: FindingQuestion, finding: Finding): boolean {
   if (harmed === undefined) return false

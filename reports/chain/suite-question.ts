@@ -8,7 +8,8 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { impossibleOperation } from '../history/cycle-story.ts'
 import type { ServiceRun } from '../story/service/service-run.ts'
 import type { FindingQuestion } from './chain.ts'
-import { effectsOf, isAcknowledged, isAssignment, isRequest, mayHaveWritten } from './effects.ts'
+import { covers } from './consulted.ts'
+import { effectsOf, executionIndexOf, isAcknowledged, isAssignment, isRequest, mayHaveWritten } from './effects.ts'
 import { type SuiteOperation, nameOfOperation, operationsIn } from './operations.ts'
 import { isDirect, type Trail, trailsOf } from './trails.ts'
 import { hasValues, valuesIn, valuesOf } from './values.ts'
@@ -111,10 +112,13 @@ function unexpectedValues(finding: Finding): string[] {
   return [...actual!].filter(value => !others!.has(value))
 }
 
-function lastWriterOf(value: string, trails: readonly Trail[]): Trail | undefined {
+function lastWriterOf(value: string, trails: readonly Trail[], { consulted = [] }: Finding): Trail | undefined {
+  const isConsulted = (sink: string): boolean => consulted.some(one => covers(one, sink))
   const writes = trails.flatMap(trail =>
     trail.links.flatMap(({ effect }) =>
-      mayHaveWritten(effect) && valuesIn(effect.given).has(value) ? { trail, at: effect.index } : [],
+      mayHaveWritten(effect) && effect.writes.some(isConsulted) && valuesIn(effect.given).has(value)
+        ? { trail, at: executionIndexOf(effect) }
+        : [],
     ),
   )
   return writes.toSorted((a, b) => a.at - b.at).at(-1)?.trail
@@ -141,15 +145,13 @@ function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: J
     // An operation without an argument may be a write too, as an increment or a lock is.
     return argument !== null || writes.some(({ effect }) => effect.kind !== 'send' || invoked.f !== reader?.invoked.f)
   })
-  const ofWrongValues = unexpectedValues(finding).map(one => lastWriterOf(one, trails))
+  const ofWrongValues = unexpectedValues(finding).map(one => lastWriterOf(one, trails, finding))
   // A check of the final state names no operation. Shrinking has not tested those that the trial has added.
-  const rankOf = (trail: Trail): number =>
-    ofWrongValues.includes(trail) || (isWanted(trail) && (reader !== undefined || finding.anomaly !== CHECK_FAILED))
-      ? 2
-      : reader !== undefined
-        ? 0
-        : isTroubled(trail)
-          ? 1
-          : -Number(isAddedByTrial(trail, trails, plan))
+  const rankOf = (trail: Trail): number => {
+    if (isWanted(trail) && (reader !== undefined || finding.anomaly !== CHECK_FAILED)) return 3
+    if (reader !== undefined) return 0
+    if (isTroubled(trail)) return 2
+    return ofWrongValues.includes(trail) ? 1 : -Number(isAddedByTrial(trail, trails, plan))
+  }
   return candidates.filter(trail => rankOf(trail) >= 0).sort((a, b) => rankOf(a) - rankOf(b))
 }

@@ -186,9 +186,7 @@ class Linker {
     const read = after?.effect
     const isOfRow = read !== undefined && read.kind !== 'fetch' && request.writes.some(sink => read.reads(sink))
     const isJustFetched = read?.kind === 'fetch' && this.lastFetch.get(process)!.index === read.index
-    const isForRecord =
-      isJustFetched && !this.lastFetch.get(process)!.trails.some(other => fitsBetter(other.origin, origin, given))
-    const value = [...marks, ...(isOfRow ? row : []), ...(isForRecord ? origin.values : [])].find(
+    const value = [...marks, ...(isOfRow ? row : []), ...(isJustFetched ? origin.values : [])].find(
       // A value that this statement had before the origin began is a constant, such as that of a `LIMIT`.
       one => given.has(one) && (this.firstUse.get(`${request.shape} ${one}`) ?? Infinity) > origin.since,
     )
@@ -223,16 +221,6 @@ class Linker {
     const fetch = this.lastFetch.get(process)
     return fetch === undefined || fetch.index < (last?.origin.operation!.until ?? -1) ? undefined : fetch.trails
   }
-}
-
-/** A write with `ann` and 1 is for the record with these values, and not for one that has `dee` and 1. */
-function fitsBetter(other: Origin, origin: Origin, given: ReadonlySet<string>): boolean {
-  const own = origin.values.filter(value => given.has(value))
-  return (
-    own.length < origin.values.length &&
-    own.every(value => other.values.includes(value)) &&
-    other.values.some(value => given.has(value) && !own.includes(value))
-  )
 }
 
 /** Links a response that has a value of the trail, from a sink to which the trail has written. */

@@ -73,8 +73,10 @@ export function causesAmong(isChosen: (code: CauseCode) => boolean, run: Run, ex
 
 function testedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {
   const found = confirmedSuspicion(question, run) ?? onlyHarm(question, run)
+  if (run.finding.historyChecker?.isBuiltIn === true) return found
+  if (found?.mayBeOfOther === true) return undefined
   const harmed = found?.harmed
-  if (harmed === undefined || run.finding.historyChecker?.isBuiltIn === true) return found
+  if (harmed === undefined) return found
   const hasHarm = (observed: ObservedControl): boolean => {
     const other = { ...run, ...observed }
     const { trails = [] } = suiteQuestion(other) ?? {}
@@ -129,7 +131,7 @@ function onlyHarm(question: FindingQuestion, run: Run): Suspicion | undefined {
   const harms = [...SHAPES, halfDone]
     .flatMap(shape => shape(question, run))
     .filter(one => isHarmSeen(one, question, finding))
-  const [harm] = harms.filter(one => one.trails.some(isPlanned))
+  const [harm] = harms.filter(one => one.mayBeOfOther !== true && one.trails.some(isPlanned))
   if (harm === undefined || harms.some(({ cause }) => cause.code !== harm.cause.code)) return undefined
   return control?.({ kind: 'spread-input' })?.isValid === true ? harm : undefined
 }

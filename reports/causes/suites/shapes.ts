@@ -142,16 +142,17 @@ export const deliveredTwice: Shape = ({ writers, readers, trails }, run) =>
       const added = writes.filter(
         (one): one is UserRequest => !!one && isWrite(one) && !isAssignment(one) && addsUp(one, trail),
       )
-      const ofSink = links.filter(
-        ({ after, effect }) =>
-          (after === first || after === second) &&
-          mayHaveWritten(effect) &&
-          isSameSink(effect.writes[0]!, handlerWrite?.writes[0] ?? ''),
-      )
-      const harmed = exceedRecords(ofSink, trails) ? added[1] : undefined
+      const [, harmed] = added
+      const alike = [first, second].flatMap(fetch => {
+        const shape = handlerWrite && twinIn(fetch, handlerWrite)?.shape
+        return links.filter(({ after, effect }) => after === fetch && mayHaveWritten(effect) && effect.shape === shape)
+      })
+      const mayBeOfOther = handlerWrite !== undefined && !exceedRecords(alike, trails)
       // A reader that asks no server has its result from the records themselves.
       const isAside = handlerWrite !== undefined && !isOfReader && isUnread(handlerWrite, trail, run)
-      return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, harmed, isAside }]
+      return [
+        { cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, harmed, isAside, mayBeOfOther },
+      ]
     })
   })
 

@@ -20,6 +20,8 @@ export interface Suspicion {
   readonly showsDuplicate?: boolean
   /** Whether no process has read the repeated write. It then explains no result, although a check may see it. */
   readonly isAside?: boolean
+  /** Whether the second write may be for another record with equal values. Only a built-in checker can tell. */
+  readonly mayBeOfOther?: boolean
   /** The write that the trace itself shows to be repeated, lost or outdated. A user's check may find that harm. */
   readonly harmed?: UserRequest | undefined
 }

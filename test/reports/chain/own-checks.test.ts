@@ -81,12 +81,13 @@ describe('records with equal values, of which the first is delivered twice', () 
     expect(handedOver(insert('dee', 2), insert('dee', 3)).refused().cause).toBe('not-idempotent')
   })
 
-  it('do not lead to a write that has more values of another record in the same fetch', () => {
-    const [first] = handedOver(insert('dee', 2)).question().trails
-    expect(first!.links.flatMap(({ effect }) => (effect.kind === 'statement' ? effect.given : []))).toEqual([
-      insert('dee', 1),
-      insert('dee', 2),
-    ])
+  it('keep that cause beside a record that shares only some values', () => {
+    const trace = new SuiteTrace().invoke(1, 'use', ['dee', 1]).send(1, 'dee 1', 0).end(1)
+    trace.fetch(2, 0).sql(2, insert('dee', 1), 'INSERT 0 1')
+    trace.invoke(1, 'use', ['dee', 2]).send(1, 'dee 2', 1).end(1)
+    trace.invoke(1, 'use', ['ann', 1]).send(1, 'ann 1', 2).end(1).fetch(3, 0, 1)
+    trace.sql(3, insert('dee', 1), 'INSERT 0 1').sql(3, insert('dee', 2), 'INSERT 0 1')
+    expect(trace.refused().cause).toBe('not-idempotent')
   })
 })
 
