@@ -53,7 +53,7 @@ export function rowsToRun(
 function startSafeRows(asked: GuaranteesOptions, threads: number): SafeRowWorkers {
   const { rows, baseSeed, plans, isFresh, withoutMechanism, maxSearchTrials, signal } = asked
   const options = { plans, isFresh, withoutMechanism, ...(maxSearchTrials !== undefined && { maxSearchTrials }) }
-  const workers = new SafeRowWorkers({ rows: inTableOrder(rows), baseSeed, options }, threads)
+  const workers = new SafeRowWorkers({ rows: inTableOrder(rows), baseSeed, options }, threads, asked.onRun)
   signal?.addEventListener('abort', () => void workers.close(), { once: true })
   return workers
 }
@@ -64,7 +64,7 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
   const end = Date.now() + options.timeMs
   const threadsOfSafeRows = options.timeMs === 0 && !options.isFresh && rows.length > 1 ? options.jobs - 1 : 0
   const safeRows = startSafeRows(options, threadsOfSafeRows)
-  const jobs = options.jobs - threadsOfSafeRows
+  const jobs = options.jobs - safeRows.threads
   // Each thread compiles the cluster for itself, and this one must do so for the reports. So in a short run it takes
   // the place of a worker. In a long one the other workers would wait for it too often.
   const isShort = options.timeMs === 0 && !(options.withoutMechanism && options.isFresh)
@@ -77,7 +77,6 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
 
   const measureOn = (lane: Lane, place: number) => async (row: GuaranteeRow) => {
     const measurement = new RowMeasurement(row, lane, options)
-    if (safeRows.has(row)) onRun(row, 'stored plans')
     const outcome = (await safeRows.outcomeOf(row)) ?? (await measurement.measure())
     if (row.without !== undefined && row.lacks === undefined && !options.withoutMechanism) holding.push(measurement)
     outcomes.set(row, outcome)
@@ -106,7 +105,7 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
       budget,
     }
     const timeMs = end - Date.now()
-    if (timeMs > 0) await runSubjects([parallelSubject(more)], { signal, timeMs })
+    if (options.timeMs > 0 && timeMs > 0) await runSubjects([parallelSubject(more)], { signal, timeMs })
   } finally {
     budget?.end()
     await Promise.all([safeRows.close(), ...lanes.map(({ pool }) => pool?.close())])

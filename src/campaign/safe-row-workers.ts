@@ -5,8 +5,9 @@
 import { Worker } from 'node:worker_threads'
 import { programFile } from '../base/package-folder.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'
+import type { Lane } from './guarantee-trials.ts'
 import type { RowOutcome } from './measure-row.ts'
-import type { SafeRowsWork } from './safe-rows-worker.ts'
+import type { SafeRowMessage, SafeRowsWork } from './safe-rows-worker.ts'
 
 const SCRIPT = programFile('src/campaign/safe-rows-worker.js')
 
@@ -14,24 +15,27 @@ export class SafeRowWorkers {
   private readonly workers: Worker[] = []
   private readonly outcomes = new Map<GuaranteeRow, Promise<RowOutcome | undefined>>()
 
-  constructor(work: SafeRowsWork, threads: number) {
+  constructor(work: SafeRowsWork, threads: number, onRun: Lane['onRun']) {
     const safe = work.rows.filter(({ without, lacks }) => without !== undefined && lacks === undefined)
     for (let place = 0; place < Math.min(threads, safe.length); place++)
-      this.start({ ...work, rows: safe.filter((_, at) => at % threads === place) })
+      this.start({ ...work, rows: safe.filter((_, at) => at % threads === place) }, onRun)
   }
 
-  private start(work: SafeRowsWork): void {
+  private start(work: SafeRowsWork, onRun: Lane['onRun']): void {
     // The row of a worker that has died is measured again by the main thread, which then meets the error itself.
     const worker = new Worker(SCRIPT, { workerData: work }).on('error', () => {})
     this.workers.push(worker)
-    const waiting: ((outcome?: RowOutcome) => void)[] = []
-    for (const row of work.rows) this.outcomes.set(row, new Promise(resolve => waiting.push(resolve)))
-    worker.on('message', (outcome: RowOutcome) => waiting.shift()!(outcome))
-    worker.on('exit', () => waiting.forEach(resolve => resolve()))
+    const waiting: { row: GuaranteeRow; resolve: (outcome: RowOutcome | undefined) => void }[] = []
+    for (const row of work.rows) this.outcomes.set(row, new Promise(resolve => waiting.push({ row, resolve })))
+    worker.on('message', (message: SafeRowMessage) => {
+      if ('phase' in message) onRun(waiting[0]!.row, message.phase)
+      else waiting.shift()!.resolve(message.outcome)
+    })
+    worker.on('exit', () => waiting.forEach(({ resolve }) => resolve(undefined)))
   }
 
-  has(row: GuaranteeRow): boolean {
-    return this.outcomes.has(row)
+  get threads(): number {
+    return this.workers.length
   }
 
   /** @returns undefined if no worker has the row, or if its worker has ended too early */

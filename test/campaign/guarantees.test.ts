@@ -175,16 +175,19 @@ describe('the safe rows on a worker thread', () => {
   }
 
   it('have the outcomes that this thread gives them', LONG, async () => {
+    const plans = storedPlans('kraft')
     const phases: string[] = []
     const onRun = ({ id }: GuaranteeRow, phase: string): void => void (id === quick.id && phases.push(phase))
-    const [, safe] = await measured({ jobs: 2, onRun })
-    const [, expected] = await measured({ jobs: 1 })
+    const [, safe] = await measured({ jobs: 2, plans, onRun })
+    const [, expected] = await measured({ jobs: 1, plans })
     const essence = ({ verdict, totals, control }: RowOutcome) => [verdict, totals.virtualUs, control?.token]
     expect(essence(safe!)).toEqual(essence(expected!))
     expect(safe).toMatchObject({ verdict: 'holds' })
     expect(safe!.row).toBe(quick)
-    // This thread has only waited for the row.
-    expect(phases).toEqual(['stored plans'])
+    expect([...new Set(phases)]).toEqual(['stored plans', 'random trials'])
+    // Only a plan from a worker is a copy.
+    expect(safe!.control!.plan.operations).not.toBe(plans.get(quick.id)!.operations)
+    expect(expected!.control!.plan.operations).toBe(plans.get(quick.id)!.operations)
   })
 
   it('do not hold if they are interrupted', LONG, async () => {
