@@ -1,7 +1,7 @@
 /** Tests which risks a campaign lists beside its failures. */
 import { expect, it } from 'vitest'
 import type { CampaignOutcome } from '../../src/campaign/campaign-outcome.ts'
-import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { risksHtml } from '../../reports/html/conditions-html.ts'
 import { distinctRisks, riskKey, risksOf } from '../../src/campaign/campaign-risks.ts'
 import { printServices } from '../../src/campaign/summary/service-summary.ts'
@@ -55,15 +55,26 @@ it('names the client whose known bug has fired', () => {
   expect(distinctRisks(outcomeWith([{ ...LOSS, clientBug: 'kafkajs 2.2.4' }]))[0]!.text).toContain('kafkajs 2.2.4')
 })
 
-it('the terminal and the page give the cause, the line and the fix from the report of a risk', () => {
+function printedWith(cause: Cause) {
   const risk = { limit: 'ordered', amount: 1, text: 'late', token: null, command: 'trial replay' } as const
-  const cause = causeOf('commit-before-work', 'It committed first.', {}, 'main.ts:26')
   const riskReports = { [riskKey(risk)]: { report: null, causes: [cause] } }
   const workloads = { a: { invalid: 1, damage: [risk] } }
   const outcome = { failures: [], workloads, riskReports } as unknown as CampaignOutcome
   const lines: string[] = []
   const output = { style: (_: string, text: string) => text, line: (text: string) => lines.push(text) }
   printServices(outcome, output as unknown as SummaryOutput)
-  for (const shown of [lines.join('\n'), risksHtml(distinctRisks(outcome), String)])
+  return { terminal: lines.join('\n'), page: risksHtml(distinctRisks(outcome), String) }
+}
+
+it('the terminal and the page give the cause, the line and the fix from the report of a risk', () => {
+  const cause = causeOf('commit-before-work', 'It committed first.', {}, 'main.ts:26')
+  for (const shown of Object.values(printedWith(cause)))
     for (const part of [cause.code, cause.text, cause.source!, cause.fix!]) expect(shown).toContain(part)
+})
+
+it('the terminal shows no token of a webhook in the cause of a risk', () => {
+  const text = 'It wrote to POST https://hooks.example/send/x7Kq92LmZp?key=abc, and to POST https://a:b@c.example/d.'
+  expect(printedWith(causeOf('not-idempotent', text, {})).terminal).toContain(
+    'It wrote to POST https://hooks.example/send/*, and to POST https://c.example/d.',
+  )
 })

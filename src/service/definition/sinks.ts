@@ -102,6 +102,10 @@ export function withoutCredentials(sink: string): string {
   return path === undefined ? sink : method! + host + path.replace(/[^/]+/g, part => (isRandom(part) ? '*' : part))
 }
 
+/** As `withoutCredentials`, for each call that a sentence names. It also drops their queries. */
+export const withoutCredentialsOfCalls = (text: string): string =>
+  text.replace(/\b[A-Z-]+ \w+:\/\/\S*[^\s.,]/g, call => withoutCredentials(call.replace(/\?.*/, '')))
+
 /** Whether a column is this one, or a field below it. */
 export const isWithin = (column: string, parent: string): boolean =>
   column === parent || column.startsWith(`${parent}.`) || column.startsWith(`${parent}[]`)
