@@ -41,9 +41,8 @@ const { openPage, PHONE, WIDE } = (await import('./open-page.mjs' as string)) as
   PHONE: Size
   WIDE: Size
 }
-const { checkUnits, SMALL } = (await import('./check-small.mjs' as string)) as {
-  checkUnits(opened: { page: Page }): Promise<void>
-  SMALL: Size
+const { UNITS } = (await import('./check-small.mjs' as string)) as {
+  UNITS: { run(opened: { page: Page }): Promise<void>; options: { size: Size } }
 }
 
 interface Results {
@@ -143,8 +142,8 @@ try {
       await checkLooks(page, axe)
       await page.close()
     }
-  const small = await openPage(browser, resolve(results.page), { size: SMALL })
-  await checkUnits({ page: small })
+  const small = await openPage(browser, resolve(results.page), UNITS.options)
+  await UNITS.run({ page: small })
   await small.close()
   await checkLinks(browser, results)
   console.log('the page of guarantees is readable, and links to every report')

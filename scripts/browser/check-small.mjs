@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { deafTo, onceBuilt } from './break-page.mjs'
 import { eventually, openTab, settle } from './open-page.mjs'
 
-export const SMALL = { width: 360, height: 640 }
+const SMALL = { width: 360, height: 640 }
 
 /** Runs in the page. @returns the elements of the open tab whose text is cut */
 function cutElements() {
@@ -119,7 +119,7 @@ function breakableUnits() {
   })
 }
 
-export async function checkUnits({ page }) {
+async function checkUnits({ page }) {
   const found = new Set()
   const look = async () => {
     await page.$$eval('details', all => all.forEach(one => (one.open = true)))

@@ -254,6 +254,7 @@ describe('a write that comes after that for a later record, by another process',
   it.each([
     ['the commit follows the write', [...overtaken, commit], {}],
     ['the other process has got the record too', [commit, read(B, 0), ...overtaken], {}],
+    ['a third process has got the record too', [commit, read('client-9', 0), ...overtaken], {}],
     ['the other process began before the commit', [overtaken[0]!, commit, ...overtaken.slice(1)], {}],
     ['the record was in an outbox before the commit', [insert(A, ID, 'outbox'), commit, ...overtaken], {}],
     [

@@ -15,6 +15,8 @@ import { type Detector, idAt, type DetectorContext, recordFields } from '../dete
 import { claim, isAutomatic } from '../proofs.ts'
 
 const TOGETHER_US = 50_000
+/** The first process is still alive, so with a later commit both processes handle the record. */
+const THEN_IDEMPOTENT = 'The work must then be idempotent.'
 
 export const keyInParallel: Detector = context => {
   const { finding, attempts, nameOf } = context
@@ -61,10 +63,16 @@ export const passedAfterCommit: Detector = context => {
   if (record === undefined || commit === undefined || commit.index > earlier.begun) return []
   if (commit.data.transactionalId !== null || !(commit.isConfirmed || commit.isStored)) return []
   const { start } = later.delivery
-  const hasGotBoth = attemptLog(context).deliveries.some(
-    one => one.input === input && one.start.index < later.write.index && isSameProcess(one.start, start),
+  const hasOtherGotIt = attemptLog(context).deliveries.some(
+    one =>
+      one.input === input &&
+      one.topicAndProgram === topicAndProgram &&
+      one.start.index < later.write.index &&
+      !isSameProcess(one.start, earlier.write),
   )
-  if (hasGotBoth || start.index < commit.index || later.delivery.topicAndProgram !== topicAndProgram) return []
+  const hasTakenOver =
+    later.delivery.topicAndProgram === topicAndProgram && later.delivery.record?.partition === record.partition
+  if (hasOtherGotIt || !hasTakenOver || start.index < commit.index) return []
   const isOfLibrary = isAutomatic(commit, context)
   const text =
     `${nameOf(commit.event.host)} committed offset ${commit.offset} of ${record.partition}` +
@@ -78,7 +86,7 @@ export const passedAfterCommit: Detector = context => {
     { ...recordFields({ id: input.id, record }), ...fields },
     commit.data,
   )
-  return [claim(cause, commit, start, later.write, earlier.write)]
+  return [claim({ ...cause, fix: `${cause.fix} ${THEN_IDEMPOTENT}` }, commit, start, later.write, earlier.write)]
 }
 
 /** Returns a record's first write to the sink with its delivery. `begun` is the index of its first try in any sink. */
