@@ -63,7 +63,11 @@ function printedWith(cause: Cause) {
   const lines: string[] = []
   const output = { style: (_: string, text: string) => text, line: (text: string) => lines.push(text) }
   printServices(outcome, output as unknown as SummaryOutput)
-  return { terminal: lines.join('\n'), page: risksHtml(distinctRisks(outcome), String) }
+  return {
+    terminal: lines.join('\n'),
+    page: risksHtml(distinctRisks(outcome), String),
+    json: JSON.stringify(risksOf(outcome)),
+  }
 }
 
 it('the terminal and the page give the cause, the line and the fix from the report of a risk', () => {
@@ -72,9 +76,11 @@ it('the terminal and the page give the cause, the line and the fix from the repo
     for (const part of [cause.code, cause.text, cause.source!, cause.fix!]) expect(shown).toContain(part)
 })
 
-it('the terminal shows no token of a webhook in the cause of a risk', () => {
+it('no output shows the token of a webhook in the cause of a risk', () => {
   const text = 'It wrote to POST https://hooks.example/send/x7Kq92LmZp?key=abc, and to POST https://a:b@c.example/d.'
-  expect(printedWith(causeOf('not-idempotent', text, {})).terminal).toContain(
-    'It wrote to POST https://hooks.example/send/*, and to POST https://c.example/d.',
-  )
+  const place = 'POST https://hooks.example/send/x7Kq92LmZp'
+  for (const shown of Object.values(printedWith(causeOf('not-idempotent', text, { place })))) {
+    expect(shown).toContain('It wrote to POST https://hooks.example/send/*, and to POST https://c.example/d.')
+    expect(shown).not.toContain('x7Kq92LmZp')
+  }
 })

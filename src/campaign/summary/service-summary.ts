@@ -1,7 +1,6 @@
 /** Prints in full what the verdict on a service without failures covers, and what it does not. */
 import { causeLines } from '../../../reports/text/cause-lines.ts'
 import { count, listed } from '../../base/text/words.ts'
-import { withoutCredentialsOfCalls } from '../../service/definition/sinks.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
 import { distinctRisks } from '../campaign-risks.ts'
 import { notesIn, shownFaults } from '../subjects/totals.ts'
@@ -103,7 +102,7 @@ function printRisks(name: string, outcome: CampaignOutcome, output: SummaryOutpu
   const risks = distinctRisks(outcome).filter(({ workload }) => workload === name)
   for (const { text, command, report, causes } of risks) {
     printField('risk', [`${text}: ${command}`], output)
-    for (const line of causeLines(causes, false)) printField('', [withoutCredentialsOfCalls(line.trim())], output)
+    for (const line of causeLines(causes, false)) printField('', [line.trim()], output)
     if (report !== null) printField('', [`its report: ${report}`], output)
   }
   const entries = risks

@@ -104,7 +104,7 @@ export function withoutCredentials(sink: string): string {
 
 /** As `withoutCredentials`, for each call that a sentence names. It also drops their queries. */
 export const withoutCredentialsOfCalls = (text: string): string =>
-  text.replace(/\b[A-Z-]+ \w+:\/\/\S*[^\s.,]/g, call => withoutCredentials(call.replace(/\?.*/, '')))
+  text.replace(/\b[A-Z-]+ \w+:\/\/[^\s`]*[^\s`.,]/g, call => withoutCredentials(call.replace(/\?.*/, '')))
 
 /** Whether a column is this one, or a field below it. */
 export const isWithin = (column: string, parent: string): boolean =>
