@@ -113,7 +113,8 @@ function unexpectedValues(finding: Finding): string[] {
 }
 
 function lastWriterOf(value: string, trails: readonly Trail[], { consulted = [] }: Finding): Trail | undefined {
-  const isConsulted = (sink: string): boolean => consulted.some(one => covers(one, sink))
+  // The results in the history may come from any sink.
+  const isConsulted = (sink: string): boolean => consulted.some(one => one === 'history' || covers(one, sink))
   const writes = trails.flatMap(trail =>
     trail.links.flatMap(({ effect }) =>
       mayHaveWritten(effect) && effect.writes.some(isConsulted) && valuesIn(effect.given).has(value)

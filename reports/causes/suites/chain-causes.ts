@@ -82,6 +82,7 @@ function testedSuspicion(question: FindingQuestion, run: Run): Suspicion | undef
     const { trails = [] } = suiteQuestion(other) ?? {}
     return [...SHAPES, halfDone]
       .flatMap(shape => shape({ trails, named: [], readers: [], writers: trails, isStall: false }, other))
+      .filter(({ mayBeOfOther }) => mayBeOfOther !== true)
       .some(one => one.cause.code === found!.cause.code && one.harmed?.writes[0] === harmed.writes[0])
   }
   return passesWith(hasHarm, run.control) ? undefined : found
