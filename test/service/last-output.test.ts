@@ -37,3 +37,19 @@ it('keeps the lines that are logged as errors', () => {
   for (const [time, line] of [...errors, ...others].entries()) activity.writes('client-3', line, '', time)
   expect(activity.loggedErrors.map(({ time }) => time)).toEqual([0, 1, 2, 3])
 })
+
+it('gives the ends of one instance as those of an instance', () => {
+  const activity = new ServiceActivity()
+  for (const host of ['client-1', 'client-2', 'client-1']) {
+    activity.starts(host, 'parcels', 0)
+    activity.ends(host, { reason: 'exit code 1', time: 0, isMissed: true })
+  }
+  expect(activity.lastOutput).toMatch(/^an instance of parcels ended 2 times, /)
+})
+
+it('keeps no escapes of a JSON log in the reason for a crash', () => {
+  const activity = new ServiceActivity()
+  activity.starts('client-1', 'parcels', 0)
+  activity.writes('client-1', JSON.stringify({ message: '[Consumer] Crash: KafkaJSError: "a" is not valid JSON' }))
+  expect(activity.crashes.all).toMatchObject([{ reason: 'KafkaJSError: "a" is not valid JSON' }])
+})

@@ -16,7 +16,7 @@ export class Crashes {
   concludedAt: Micros | undefined = undefined
 
   logs(host: string, program: string, line: string, time: Micros): void {
-    const reason = line.includes('Crash: ') ? CONSUMER_CRASH.exec(line)?.[1] : undefined
+    const reason = line.includes('Crash: ') ? CONSUMER_CRASH.exec(line)?.[1]?.replaceAll('\\"', '"') : undefined
     if (reason !== undefined) this.add({ host, program, what: 'consumer', reason, time })
   }
 

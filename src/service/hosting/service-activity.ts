@@ -194,7 +194,8 @@ const located = ({ line, place }: NonNullable<Process['latestError']>): string =
 function wordsOf({ program, latestLine, latestError, ends, end, isDown }: Process): string {
   if (end !== undefined) {
     const since = isDown || latestLine === undefined ? '' : `; started again, it logged last: ${latestLine}`
-    return `${program} ended ${ends === 1 ? '' : `${ends} times, at last `}with ${end}${since}`
+    const ended = ends === 1 ? `${program} ended` : `an instance of ${program} ended ${ends} times, at last`
+    return `${ended} with ${end}${since}`
   }
   if (latestError !== undefined && latestError.line === latestLine)
     return `${program} ran, and logged last: ${located(latestError)}`

@@ -28,7 +28,7 @@ export interface UnreadPartition {
   readonly programs: readonly string[]
   /** The offset from which they have fetched last. */
   readonly at?: { readonly partition: string; readonly offset: number }
-  /** Describes the partition for the user, as in `orders-0 (3 of 7 records)`. */
+  /** Describes the partition for the user, as in `orders-0 (at offset 3 of 7)`. */
   readonly text: string
 }
 

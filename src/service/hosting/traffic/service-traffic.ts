@@ -368,9 +368,7 @@ export class ServiceTraffic {
       const programs = readers.flatMap(([program], index) => (passed[index]! < offset ? [program] : []))
       const start = this.shapes.startOf(name)
       const at = { partition: name, offset: readers.length === 0 ? start : least }
-      const isDense = start === 0 && !this.shapes.hasGaps
-      const progress = isDense ? `${at.offset} of ${offset} records` : `at offset ${at.offset} of ${offset}`
-      return [{ log, programs, at, text: `${name} (${progress})` }]
+      return [{ log, programs, at, text: `${name} (at offset ${at.offset} of ${offset})` }]
     })
   }
 

@@ -46,7 +46,7 @@ export function noProgress(traffic: TrafficRecord, activity: ActivityRecord): Se
     title: stallTitle(neverRead, failedPrograms),
     because:
       livelock === undefined
-        ? `All faults had ended, and the cluster worked; however, ${lastOutput}.`
+        ? `At the end no fault was in effect, and the cluster worked; however, ${lastOutput}.`
         : 'A process got the same records again and again, and no fault made it do so. The trial was ended early.',
     evidence: {
       neverRead,
@@ -88,7 +88,7 @@ export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
     because:
       evidence === undefined
         ? 'All faults had ended. That is a failure only if `recoveryMs` limits the time for a recovery.'
-        : `All faults had ended, and the cluster worked; however, ${STALL_REASONS[evidence]}.`,
+        : `At the end no fault was in effect, and the cluster worked; however, ${STALL_REASONS[evidence]}.`,
     evidence: { id, neverRead: [], unread, failedPrograms: [], stall: { ...stall } },
   }
 }
