@@ -66,7 +66,9 @@ describe('a service without a check', () => {
   it('proves nothing when it never got a record, and the reason is what it logged last', LONG, async () => {
     const text = await outcome('', { env: { KAFKA_BROKERS: '' } })
     expect(text).toContain('1 of 1 trials are unknown')
-    expect(text).toMatch(/no service ever got a record: copier ended .*exit code 1: .*KAFKA_BROKERS is missing/)
+    expect(text).toMatch(
+      /no service ever got a record: an instance of copier ended .*exit code 1: .*KAFKA_BROKERS is missing/,
+    )
   })
 })
 
