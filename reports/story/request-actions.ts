@@ -81,7 +81,9 @@ function delayText(request: UserRequest, run: ServiceRun): string {
   if (waited < LATE_US) return ''
   if (endedAt === undefined) return ` in ${duration(waited)}`
   // The server may have run the request long before, as when the process is paused.
-  return isAcknowledged(request) ? ` (it gets the response after ${duration(waited)})` : ` (after ${duration(waited)})`
+  const ranAt = timeline.events[request.ran ?? -1]?.time ?? request.event.time
+  const isResponseLate = isAcknowledged(request) && ranAt - request.event.time < LATE_US
+  return isResponseLate ? ` (it gets the response after ${duration(waited)})` : ` (after ${duration(waited)})`
 }
 
 export function headersText(headers: readonly string[] = []): string {

@@ -25,6 +25,14 @@ it('does not say that a statement took effect late if only its response did', ()
   expect(story[1]!.text).toContain('which changes 1 row (it gets the response after 5 s)')
 })
 
+it('does not blame the response if the database has run the statement late', () => {
+  const run = read().query(1_100_000, A, INSERT, null)
+  run.observe(6_000_000, 'postgres', { kind: 'database-statement', client: A, sql: INSERT, result: 'INSERT 0 1' })
+  const end = { id: 0, result: 'INSERT 0 1', error: null, isOpen: false, source: null }
+  const { story } = runOf(run.observe(6_100_000, A, { kind: 'service-query-ended', ...end }), NEVER)
+  expect(story[1]!.text).toContain('which changes 1 row (after 5 s)')
+})
+
 describe('a statement without a response', () => {
   const asking = () =>
     read().observe(1_100_000, A, { kind: 'service-queried', id: 0, connection: 0, link: 7, sql: INSERT, source: null })
