@@ -4,6 +4,8 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { databaseOn } from '../../src/config/databases.ts'
+import { OFFSETS_TOPIC } from '../../src/config/described-cluster.ts'
+import { partitionForId } from '../../src/base/java-hash.ts'
 import { hostOf } from '../../src/base/names/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import { stepExchange } from '../page/step-exchange.ts'
@@ -162,7 +164,8 @@ function kafkaFootprint(
     const isCommit = event?.kind !== 'group'
     const groups = [...others, ...groupsOf(actor, timeline)]
     const delivered = event?.code === 'share-records' ? [...sent, ...logs, ...leaders] : isCommit ? logs : []
-    return { uses: [...groups, ...offsets, ...delivered], changes: isCommit ? offsets : groups }
+    const moved = event === undefined ? [] : movedStateOf(others, event, timeline).map(leaderOf)
+    return { uses: [...groups, ...offsets, ...delivered, ...moved], changes: isCommit ? offsets : groups }
   }
   if (!actor.startsWith('client')) {
     const isLoss = code === 'record-lost' || event?.kind === 'truncated'
@@ -185,6 +188,17 @@ function kafkaFootprint(
     ],
     changes: [...sent, ...attempts, ...others, ...(isAppended ? [...logs, ...written] : [])],
   }
+}
+
+/** The partitions with the state of these groups that the event's coordinator has taken over after an election. */
+function movedStateOf(names: readonly string[], { host, row }: TimelineEvent, timeline: Timeline): string[] {
+  const count = Object.keys(timeline.partitions).filter(name => name.startsWith(`${OFFSETS_TOPIC}-`)).length
+  const numbers = names.filter(name => name in timeline.groups).map(id => partitionForId(id, count))
+  return timeline.events.flatMap(one => {
+    if (one.code !== 'coordinator-loaded' || one.host !== host || one.row > row) return []
+    const { topic, partition, coordinatorEpoch } = one.fields
+    return topic === OFFSETS_TOPIC && coordinatorEpoch > 0 && numbers.includes(partition) ? `${topic}-${partition}` : []
+  })
 }
 
 /** The footprint of a statement or an HTTP call, whose event is about no partition. */
