@@ -166,7 +166,7 @@ it('a seed warns if a changed definition gives it another plan', LONG, async () 
 })
 
 variants.each([
-  ['an experiment', '--faults kill'],
+  ['an experiment', '--faults kill --conditions none'],
   ['a random trial', '--faults crash --fault-rate high --conditions none'],
 ])('%s of a service repeats its digest in another folder', async (kind, faults) => {
   const cwd = releasedProject('c31f6158')

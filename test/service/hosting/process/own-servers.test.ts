@@ -41,9 +41,12 @@ const configure = (cwd: string, fields: object): void =>
     export default { workloads: [defineService(${JSON.stringify({ name: 'a', command: COMMAND, ...fields })})] }`,
   )
 
+/** A service connects at its start, so further trials would show nothing more. */
+const CALM = '--seed a --faults none --conditions none'
+
 async function run(machine: Machine, cwd: string, ...flags: readonly string[]) {
   const usual =
-    '--seed a --feed orders --instances 1 --faults none --add-reporter json=result --env HOOK={http} REDIS_HOST=cache'
+    `${CALM} --feed orders --instances 1 --add-reporter json=result --env HOOK={http} REDIS_HOST=cache`
   const outcome = await trialOn(machine, cwd, 'run', ...usual.split(' '), ...flags, '--', ...COMMAND)
   const passes: readonly Sweep[] = outcome.code > 2 ? [] : JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')).passes
   return { ...outcome, network: passes[0]?.network, hasStarted: existsSync(started(cwd)) }
@@ -113,7 +116,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     const cwd = project(cache)
     const env = { HOOK: '{http}', REDIS_HOST: 'cache' }
     configure(cwd, { isolate: false, instances: 1, feeds: [{ name: 'orders' }], env })
-    const outcome = await trialOn({ decoys: LAPTOP }, cwd, 'run', '--seed', 'a', '--faults', 'none')
+    const outcome = await trialOn({ decoys: LAPTOP }, cwd, 'run', ...CALM.split(' '))
     expect(outcome.code, outcome.output).toBe(0)
     // The reference run starts the service again, so it connects more than once.
     expect([...new Set(outcome.reached)]).toEqual(reached)
