@@ -7,6 +7,7 @@ import { defineConfig } from 'vitest/config'
 import type { ProjectConfig } from 'vitest/node'
 import { findLongFiles } from './test/setup/long-files.ts'
 import { TIMES_FILE } from './test/setup/processor-time.ts'
+import { Sequencer } from './test/setup/sequencer.ts'
 import { COMPILER_FLAGS, HEAP_FLAGS } from './test/setup/v8-flags.ts'
 
 // Vitest cannot pass flags of V8 to its threads, but they start with the flags of this process.
@@ -65,6 +66,7 @@ export default defineConfig(({ mode }) => ({
     globalSetup: [...(mode === 'mutation' ? [] : ['test/setup/build.ts']), 'test/setup/temporary-folder.ts'],
     // The main thread has little to do. By default it keeps a processor for itself.
     maxWorkers: '100%',
+    sequence: { sequencer: Sequencer },
     projects: names.map(name => ({ test: { name, ...COMMON, ...PROJECTS[name] } })),
   },
 }))
