@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import type { Diagnosis } from '../../src/init/doctor/diagnose.ts'
 import { withLinesAccepted } from '../../src/init/proposed-lines.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 import { configIn, type Files, installed, program, proposedIn } from './projects.ts'
 
 afterAll(removeFolders)
@@ -62,17 +62,21 @@ const outbox = (everyMs: number, more = ''): Files => ({
 
 const RELAYED = "'topic accepted': { delivery: 'at-least-once' }"
 
-it('finishes the config of an outbox that deletes its rows, which then passes a crash of its relay', LONG, async () => {
-  const cwd = installed(outbox(1_000))
-  const init = await trial(cwd, 'init')
-  expect([init.code, configIn(cwd)], init.stdout).toEqual([
-    0,
-    expect.stringContaining("writes: [{ name: 'accepted' }]"),
-  ])
-  expect(configIn(cwd)).toContain(RELAYED)
-  const run = await trial(cwd, ...ONE_TRIAL, '--scenario', 'kill after Produce accepted')
-  expect(run.code, run.stdout + run.stderr).toBe(0)
-})
+it(
+  'finishes the config of an outbox that deletes its rows, which then passes a crash of its relay',
+  NIGHTLY,
+  async () => {
+    const cwd = installed(outbox(1_000))
+    const init = await trial(cwd, 'init')
+    expect([init.code, configIn(cwd)], init.stdout).toEqual([
+      0,
+      expect.stringContaining("writes: [{ name: 'accepted' }]"),
+    ])
+    expect(configIn(cwd)).toContain(RELAYED)
+    const run = await trial(cwd, ...ONE_TRIAL, '--scenario', 'kill after Produce accepted')
+    expect(run.code, run.stdout + run.stderr).toBe(0)
+  },
+)
 
 it('writes `delivery` once for the relay of a real process', NIGHTLY, async () => {
   const cwd = installed(outbox(1_000))
@@ -90,16 +94,20 @@ const HIDING = [
   "'table quotas': { role: 'bookkeeping' }",
 ]
 
-it('waits for a slow relay, and proposes the lines of a finding and of an unknown verdict together', LONG, async () => {
-  const cwd = installed(UNTIDY)
-  const { code, stdout } = await trial(cwd, 'init')
-  expect([code, proposedIn(cwd).toSorted()], stdout).toEqual([2, HIDING])
-  expect(configIn(cwd)).toContain(RELAYED)
-  const file = join(cwd, 'trial.config.ts')
-  writeFileSync(file, withLinesAccepted(readFileSync(file, 'utf8')))
-  const after = await doctor(cwd)
-  expect([after.code, after.proposals]).toEqual([0, undefined])
-})
+it(
+  'waits for a slow relay, and proposes the lines of a finding and of an unknown verdict together',
+  NIGHTLY,
+  async () => {
+    const cwd = installed(UNTIDY)
+    const { code, stdout } = await trial(cwd, 'init')
+    expect([code, proposedIn(cwd).toSorted()], stdout).toEqual([2, HIDING])
+    expect(configIn(cwd)).toContain(RELAYED)
+    const file = join(cwd, 'trial.config.ts')
+    writeFileSync(file, withLinesAccepted(readFileSync(file, 'utf8')))
+    const after = await doctor(cwd)
+    expect([after.code, after.proposals]).toEqual([0, undefined])
+  },
+)
 
 it('proposes the same lines for a config that was written by hand', LONG, async () => {
   const cwd = installed({ ...UNTIDY, ...configWith("entry: './main.js', postgres: { migrations: './schema.sql' }") })
@@ -125,9 +133,8 @@ const charges = (url: string, fields: string, before = ''): Files => ({
   ),
 })
 
-it.each(["envFile: '.env.example'", "env: { PAYMENTS_URL: 'http://localhost:4000' }"])(
+variants.each(["envFile: '.env.example'", "env: { PAYMENTS_URL: 'http://localhost:4000' }"])(
   'responds to the calls to a local API: %s',
-  LONG,
   async fields => {
     const cwd = installed(charges('process.env.PAYMENTS_URL', `entry: './main.js', ${fields}`))
     expect(await doctor(cwd)).toMatchObject({ code: 0 })

@@ -84,7 +84,7 @@ const project = (handler: string, files: Files = {}): string =>
   installed({ 'main.js': program({ handler }), 'a.jsonl': SAMPLES, ...files })
 
 for (const [behaviour, handler, line, tier] of [
-  ['a repeated call', post('print') + post('print'), /allowed: \['handled-twice'\]/, LONG],
+  ['a repeated call', post('print') + post('print'), /allowed: \['handled-twice'\]/, NIGHTLY],
   ['a dropped sample', `if (record.size === 'small') ${post('print')}`, /^filtered: \[2\]$/, LONG],
   ['a missed sink', `${post('print')} if (record.size === 'small') ${post('pack')}`, /pack.*optional: true/, NIGHTLY],
   ['a repeat with a random value', post('print', 'record.id + " " + Math.random()').repeat(2), /^times: /, NIGHTLY],

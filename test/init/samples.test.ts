@@ -173,7 +173,7 @@ it('writes no config for a file of samples that is missing', LONG, async () => {
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('proposes to filter a step that the service ignores, and to leave out one that it rejects', LONG, async () => {
+it('proposes to filter a step that the service ignores, and to leave out one that it rejects', NIGHTLY, async () => {
   const cwd = installed({
     'a.jsonl': ['sent', 'seen', 'lost', 'torn'].map(type => kcat('P-1', { parcelId: 'P-1', depot: 3, type })).join(''),
     'main.js': program({

@@ -1,7 +1,7 @@
 /** Tests `trial init` with services whose work does not end with one quick call of the handler. */
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 import { configIn, installed } from './projects.ts'
 
 afterAll(removeFolders)
@@ -22,7 +22,7 @@ async function init(options: string, before = '') {
   return { code, config: configIn(cwd) }
 }
 
-it('writes the config of a service that repeats its batch without end, and allows no duplicates', LONG, async () => {
+it('writes the config of a service that repeats its batch without end, and allows no duplicates', NIGHTLY, async () => {
   const { code, config } = await init(`autoCommit: false, eachBatchAutoResolve: false,
     async eachBatch({ batch: { topic, partition, messages } }) {
       for (const message of messages) await label(message)

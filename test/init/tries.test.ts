@@ -11,7 +11,7 @@ afterAll(removeFolders)
 
 const CALL = "await fetch('http://localhost:4000/labels', { method: 'POST', body: String(record.parcelId) })"
 
-it('learns topics from settings and patterns, unusual ports, and which topic has no side effect', LONG, async () => {
+it('learns topics from settings and patterns, unusual ports, and which topic has no side effect', NIGHTLY, async () => {
   const cwd = installed({
     '.env.example': 'INPUT=parcels\n',
     'main.js': program({

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { coveringServices } from '../e2e/combinations/covering-services.ts'
 import { programOf } from '../e2e/combinations/program.ts'
 import { initProject, writeProject } from '../e2e/combinations/project.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 import { MISTAKE_NAMES, nameOf, NAMES, reduced, serviceNamed, services } from './verdict/traits.ts'
 
 it.each(MISTAKE_NAMES)('records the line of %s', mistake => {
@@ -39,7 +39,7 @@ it('covers every pair of traits', NIGHTLY, () => {
 
 it(
   'init proposes to filter an ignored event beside a timer, and seeds no row that the service creates',
-  LONG,
+  NIGHTLY,
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))

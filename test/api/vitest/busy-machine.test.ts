@@ -3,7 +3,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trialInNewProcess } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { runSuite, suiteProject } from './suite-project.ts'
 
 afterAll(removeFolders)
@@ -119,7 +119,7 @@ onLinux(
   },
 )
 
-it('without the time of a thread, an endless loop runs alone once, and is located', LONG, async () => {
+it('without the time of a thread, an endless loop runs alone once, and is located', NIGHTLY, async () => {
   const campaign = { client: 'for (;;);', limits: { loopSeconds: 2 }, jobs: 2, preload: WITHOUT_THREAD_TIME }
   const { results, threads } = await runWithLimits(campaign)
   expect(results, results.join()).toEqual([expect.stringMatching(/still in trial.config.mjs:15$/)])

@@ -86,7 +86,7 @@ describe('a failure by a random fault', LONG, () => {
     return { ...plan, faults: plan.faults.map((fault): Fault => ({ ...fault, when: { at: 0 } })) }
   }
 
-  it('names the write that the fault has hit, unless the sweep does not show the failure there', async () => {
+  it('names the write that the fault has hit, unless the sweep does not show the failure there', NIGHTLY, async () => {
     const plan = await outage()
     const lasting = plan.faults.map(one => ({ ...one, action: { ...one.action, durationUs: 40_000_000 } }))
     const run = await traceRun({ plan: { ...plan, faults: lasting }, token: undefined }, faulty)

@@ -4,7 +4,7 @@ import { HARD_SHAPES, hardHistory, type Shape } from '../../../bench/checkers/ha
 import { HISTORY_KINDS, type HistoryKind, optionsOf } from '../../../bench/checkers/history-kinds.ts'
 import { Random } from '../../../bench/checkers/simulated-clients.ts'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'
-import { itScaled, LONG } from '../../long.ts'
+import { itScaled, LONG, NIGHTLY } from '../../long.ts'
 import { cutAt, intervalsOf, isLinearizable } from './brute-force.ts'
 import { forcedRefutations } from './forced-refutations.ts'
 import { FAMILIES, smallHistory } from './small-histories.ts'
@@ -77,7 +77,7 @@ describe('the search', () => {
     })
   })
 
-  it('decides all but four of the wide and the crashed histories of the benchmark', LONG, () => {
+  it('decides all but four of the wide and the crashed histories of the benchmark', NIGHTLY, () => {
     const undecided: string[] = []
     for (const [name, shape] of HARD_SHAPES) {
       if (name.includes('-long-')) continue

@@ -46,7 +46,7 @@ it('every form of every command has an entry for each option', async () => {
 })
 
 /** Most lines of these forms run trials or real processes, and their commands have long tests of their own. */
-const SLOW_GROUPS = [REPLAY_FORMS, CLUSTER_FORMS]
+const SLOW_GROUPS = [RUN_FORMS, REPLAY_FORMS, CLUSTER_FORMS]
 
 for (const [name, forms] of Object.entries(GROUPS))
   it(`the options of ${name} act, warn or are refused`, SLOW_GROUPS.includes(forms) ? NIGHTLY : LONG, async () => {

@@ -100,7 +100,7 @@ it.each<[string, Parameters<typeof project>, string, string]>([
   expect(result.lines[0]).toContain(line)
 })
 
-it('lists empty tables, unset variables and repeated errors of a service that works', LONG, async () => {
+it('lists empty tables, unset variables and repeated errors of a service that works', NIGHTLY, async () => {
   const handler =
     `await pool.query('SELECT count(*) FROM limits'); ` +
     `console.error('ERROR no limit for', record.parcelId); ${INSERT}`
@@ -132,7 +132,7 @@ it.each(["entry: './main.js'", "command: ['node', 'main.js']"])(
   },
 )
 
-it('ends init with 2 for a sample without an effect, although other input works', LONG, async () => {
+it('ends init with 2 for a sample without an effect, although other input works', NIGHTLY, async () => {
   const cwd = installed({
     'a.json': '{"parcelId":1}',
     'main.js': program({ topics: "['parcels', 'letters']", handler: `if (topic === 'letters') ${CALL}` }),

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, sharedProcess } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { NIGHTLY } from '../../long.ts'
 import { configIn, installed, program } from '../projects.ts'
 
 afterAll(removeFolders)
@@ -12,7 +12,7 @@ const trial = sharedProcess()
 
 const POST = "fetch('http://post.test/labels', { method: 'POST', body: JSON.stringify(data) })"
 
-it('learns types from PostgreSQL, and seeds only the rows that a result needs', LONG, async () => {
+it('learns types from PostgreSQL, and seeds only the rows that a result needs', NIGHTLY, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TYPE speed AS ENUM ('slow', 'fast');
       CREATE TABLE senders (id uuid PRIMARY KEY, email text NOT NULL UNIQUE);

@@ -104,7 +104,7 @@ describe('a campaign', () => {
     return run({ ...fields, conditions }, '--shard', `${turn + 1}/100`)
   }
 
-  it('shrinks a failure to the condition that it needs', LONG, async () => {
+  it('shrinks a failure to the condition that it needs', NIGHTLY, async () => {
     const flags = ['--conditions', 'jitter,transactionMarkers', '--scenario', 'no fault', '--shrink-budget', '3']
     const { code, failures, replay } = await run({}, '--seeds', '1', '--no-report', ...flags)
     expect(code).toBe(1)

@@ -57,7 +57,8 @@ async function duringTrial(service: object, use: (ready: Ready) => void) {
   writeFileSync(join(cwd, 'main.mjs'), SERVICE)
   writeFileSync(join(cwd, 'trial.config.mjs'), configOf({ ...usual, ...service }))
   let hasEnded = false
-  const flags = '--config trial.config.mjs --faults none --conditions none --seed 1 --seeds 1 --jobs 1 --add-reporter json=result'
+  const flags =
+    '--config trial.config.mjs --faults none --conditions none --seed 1 --seeds 1 --jobs 1 --add-reporter json=result'
   const running = trial(cwd, 'run', ...flags.split(' ')).finally(() => (hasEnded = true))
   const read = (file: string) => JSON.parse(readFileSync(join(cwd, file), 'utf8'))
   try {

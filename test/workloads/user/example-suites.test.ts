@@ -7,7 +7,7 @@ import { afterAll, expect, it } from 'vitest'
 import { leaderWorkload, restoreThenFence } from '../../../examples/fenced-leader/leader.ts'
 import { replayToken } from '../../../src/api/vitest/index.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 /** Vite would transform a linked package, which it does not do with an installed one. */
@@ -36,7 +36,7 @@ it('passes the register, and reports its local reads', LONG, () => {
   expect(readdirSync(join(runSuite('register', 'register.test.ts'), 'reports/runs')).length).toBeGreaterThan(1)
 })
 
-it('passes the correct leader, and draws and replays the ticket that the other issues twice', LONG, async () => {
+it('passes the correct leader, and draws and replays the ticket that the other issues twice', NIGHTLY, async () => {
   const cwd = runSuite('fenced-leader', 'leader.test.ts')
   const files = readdirSync(join(cwd, 'reports'), { recursive: true, encoding: 'utf8' })
   const pathOf = (name: string): string =>

@@ -79,7 +79,7 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     },
   )
 
-  it('fails if it writes more dead letters than its `limits` allow', { timeout: 600_000 }, async () => {
+  it('fails if it writes more dead letters than its `limits` allow', NIGHTLY, async () => {
     const experiments = [[{ fault: 'cut', point: 'before postgres INSERT bills' } as const]]
     const token = experimentToken({ workload: 'biller', anomaly: 'limit-exceeded', instances: 1, experiments })
     const sinks = `writes: [{ name: 'failed' }], sinks: { 'topic failed': { role: 'dead-letter' } }`

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { variantsOf, whyDropped } from '../../../../src/trial/users/input-variants.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { NIGHTLY } from '../../../long.ts'
 import { runUnder } from '../../conditions/run-under.ts'
 import { ORDERS, PAYMENTS, stockroom } from './stockroom.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
@@ -27,7 +27,7 @@ for (const [variant, MISTAKE, feeds] of [
     expect((await run(stockroom({ feeds }), variant)).verdict).toBe('valid')
   })
 
-it("drops an event's own id, and input that the service skips", LONG, async () => {
+it("drops an event's own id, and input that the service skips", NIGHTLY, async () => {
   const workload = ofSimulated(stockroom({ env: { SOLD_OUT: 'skips' } }))
   expect(await whyDropped(workload, 'shared:value.orderId')).toBeDefined()
   expect(await whyDropped(workload, 'small-seeds')).toBeDefined()

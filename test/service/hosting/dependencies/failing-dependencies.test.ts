@@ -9,7 +9,7 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { sideEffectOfCall } from '../../../../src/service/side-effects.ts'
 import { withoutFruitlessCalls } from '../../../../src/service/verdict/observation/call-effects.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG, NIGHTLY, variants } from '../../../long.ts'
 
 type Action = ActionOf<'sql-error' | 'http-error' | 'broker-error'>
 const ENTRY = '../../programs/pusher.cjs'
@@ -48,12 +48,12 @@ async function run(faults: readonly Fault[], env: Record<string, string>, more: 
   return { verdict, findings, failures, anomalies: findings.map(({ anomaly }) => anomaly) }
 }
 
-it.each([
+variants.each([
   ['fetch', call('503')],
   ['http', call('reset-before')],
   ['send', fault('broker-error', 'produce', 'MESSAGE_TOO_LARGE')],
   ['sqlite', fault('sql-error', 'sqlite-write', 'SQLITE_FULL')],
-] as const)('finds a swallowed error of %s, and passes the twin', LONG, async (VIA, one) => {
+] as const)('finds a swallowed error of %s, and passes the twin', async (VIA, one) => {
   const { findings, failures } = await run([one], { VIA, SWALLOWS: 'yes' })
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: failures[0]!.ids[0]! } }])
   expect(await run([one], { VIA })).toMatchObject({ verdict: 'valid', findings: [] })

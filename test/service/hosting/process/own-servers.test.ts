@@ -45,8 +45,7 @@ const configure = (cwd: string, fields: object): void =>
 const CALM = '--seed a --faults none --conditions none'
 
 async function run(machine: Machine, cwd: string, ...flags: readonly string[]) {
-  const usual =
-    `${CALM} --feed orders --instances 1 --add-reporter json=result --env HOOK={http} REDIS_HOST=cache`
+  const usual = `${CALM} --feed orders --instances 1 --add-reporter json=result --env HOOK={http} REDIS_HOST=cache`
   const outcome = await trialOn(machine, cwd, 'run', ...usual.split(' '), ...flags, '--', ...COMMAND)
   const passes: readonly Sweep[] = outcome.code > 2 ? [] : JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')).passes
   return { ...outcome, network: passes[0]?.network, hasStarted: existsSync(started(cwd)) }
