@@ -19,7 +19,7 @@ import {
 } from '../../../checkers/isolation/dependency-graph.ts'
 import { findCycles } from '../../../checkers/isolation/find-cycles.ts'
 import { KeyedRandom } from './seeded.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 interface Edge {
   readonly from: number
@@ -128,7 +128,7 @@ describe('cycles of random graphs', () => {
     expect(cyclic).toBeLessThan(COUNT / 4)
   })
 
-  it('through junctions are those through the edges that they stand for', NIGHTLY, () => {
+  it('through junctions are those through the edges that they stand for', LONG, () => {
     for (let seed = 1; seed <= 300; seed++) {
       const random = new KeyedRandom(seed)
       const [readers, writers] = [0, 1].map(() => Array.from({ length: 30 }, () => random.below(40)))

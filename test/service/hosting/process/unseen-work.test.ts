@@ -7,7 +7,6 @@ import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { filesIn, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { installed, program, proposedIn } from '../../../init/projects.ts'
-import { NIGHTLY } from '../../../long.ts'
 
 afterAll(removeFolders)
 
@@ -61,7 +60,7 @@ it('a total and binary state without ids leave the trial unknown', async () => {
   expect(code).toBe(2)
 })
 
-it('a total without ids fails as a result', NIGHTLY, async () => {
+it('a total without ids fails as a result', async () => {
   const { code, output } = await redeliver('total', { sinks: { 'file total': {} } })
   expect([code, output]).toEqual([1, expect.stringMatching(/FAIL .*file total/)])
   expect(output).not.toContain('wrote to PUT')
