@@ -6,6 +6,8 @@ import { describe, it, type TestOptions } from 'vitest'
 
 /** Options of a slow `it` or `describe`. */
 export const LONG: TestOptions = { tags: ['long'] }
+/** Options of a slow test that every commit must pass: it guards against harm, a leak or a false "valid". */
+export const GUARD: TestOptions = { tags: ['long'] }
 /** Options of a test that takes too long for every commit, also within a long `describe`. */
 export const NIGHTLY: TestOptions = { tags: ['nightly'] }
 

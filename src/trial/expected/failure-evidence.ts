@@ -3,7 +3,6 @@
  * an id or a time, so it outlasts edits and other seeds. The fault is not part of it either: a bug that loses a record
  * at a crash also loses it at a refused write, and random faults have no injection point.
  */
-import { createHash } from 'node:crypto'
 import type { Finding } from '../../../checkers/contract.ts'
 import { builtInEvidence } from '../../../checkers/evidence/evidence.ts'
 import { withholdingNothing } from '../../../reports/causes/harmless-damage.ts'
@@ -11,13 +10,10 @@ import { endOfProcess } from '../../../reports/causes/process-ends.ts'
 import { impossibleOperation } from '../../../reports/history/cycle-story.ts'
 import { attemptLog, mayBelongTo } from '../../../reports/story/service/attempt-log.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { RECORD_IDS } from '../../base/names/record-ids.ts'
-import { withStars } from '../../base/text/text-shape.ts'
 import type { FailureEvidence } from '../../config/expected-failure.ts'
-import { withoutGenerated } from '../../config/injection-point.ts'
 import type { History } from '../../history/operation.ts'
-import { withoutCredentials } from '../../service/definition/sinks.ts'
 import { explain, runOfFinding, type SeenRun } from '../explain/explain-finding.ts'
+import { stableMessage, stableName } from './stable-names.ts'
 
 type Alternatives = readonly Partial<FailureEvidence>[]
 
@@ -29,21 +25,6 @@ const each = (field: keyof FailureEvidence, values: readonly (string | undefined
 
 const combined = (all: readonly FailureEvidence[], more: Alternatives): readonly FailureEvidence[] =>
   all.flatMap(one => more.map(fields => ({ ...one, ...fields })))
-
-/**
- * The name of an endpoint or a file may contain the id of its input, or the token of a webhook. A long word is hidden as
- * a token is, so a checksum keeps `/shipping-confirmations` apart from `/payment-confirmations`. It is too short to
- * reveal a token.
- */
-function stableName(sink: string): string {
-  const name = withoutGenerated(sink).replace(RECORD_IDS, '*')
-  const shown = withoutCredentials(name)
-  return shown === name ? name : `${shown} #${createHash('sha256').update(name).digest('hex').slice(0, 4)}`
-}
-
-/** An error may quote the address of a webhook. */
-const stableMessage = (text: string): string =>
-  withStars(text.replace(/\bhttps?:\/\/\S+/g, url => withoutCredentials(`GET ${url}`).slice('GET '.length)))
 
 /** What the finding says by itself. One that names several sinks, columns or crashes needs an entry for each. */
 export function statedEvidence(finding: Finding, history: History): readonly FailureEvidence[] {
