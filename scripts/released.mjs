@@ -59,6 +59,11 @@ const RELEASES = [
     commit: '1bec3ac634f6600708383987290d9d0d88c51aa4',
     folder: join(ROOT, '.released/.later/1bec3ac63'),
   },
+  {
+    name: '0e0e61156',
+    commit: '0e0e61156a5cc50290ad343023d3c8d4549d843c',
+    folder: join(ROOT, '.released/.later/0e0e61156'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

@@ -74,7 +74,7 @@ export function itRecognises(
   { release, recordingFormat }: { readonly release: Release; readonly recordingFormat: number },
 ): void {
   it('tokens and recordings are recognised as those of the release', async () => {
-    for (const { run } of runs.filter(token => token.run.startsWith('t5')))
+    for (const { run } of runs.filter(token => /^t[56]/.test(token.run)))
       expect((await resolveToken(run, [])).release).toBe(release)
     const { build, plan } = readPlanFile(join(cwd, 'runs/real/repro.trial.json'))
     expect([releaseOfBuild(build), plan.served?.format]).toEqual([release, recordingFormat])

@@ -12,6 +12,7 @@ export const RELEASES = [
   { commit: '701697b0', version: '0.6.0', build: '98c2f8dd15bae49d' },
   { commit: '1fadaabb', version: '0.7.0', build: 'f442465fcda7c199' },
   { commit: '1bec3ac63', version: '0.8.0', build: 'e01030223b5f7a9e' },
+  { commit: '0e0e61156', version: '0.9.0', build: 'f14e762ee40dd75a' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']
