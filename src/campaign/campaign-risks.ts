@@ -9,7 +9,6 @@ import { describeConditions } from '../plan/conditions/describe-conditions.ts'
 import { requiredLine } from '../plan/conditions/unstated.ts'
 import type { Risk } from '../plan/conditions/condition-results.ts'
 import { unreachedBounds } from '../plan/conditions/condition-totals.ts'
-import { withoutCredentialsOfCalls } from '../service/definition/sinks.ts'
 import type { CampaignOutcome, DistinctFailure } from './campaign-outcome.ts'
 import { type DamageRisk, limitFor } from '../trial/users/damage-risks.ts'
 
@@ -49,14 +48,8 @@ export const riskKey = (risk: DamageRisk | CampaignRisk): string =>
 
 type Found = Pick<CampaignOutcome, 'workloads' | 'failures' | 'riskReports'>
 
-/** A campaign with risks passes, so its output may show no token of a webhook. */
-const withoutTokens = (report: Partial<RiskReport> = {}): Partial<RiskReport> =>
-  JSON.parse(JSON.stringify(report), (_, value) =>
-    typeof value === 'string' ? withoutCredentialsOfCalls(value) : value,
-  )
-
 export const risksOf = (outcome: Found): readonly CampaignRisk[] =>
-  foundRisks(outcome).map(risk => ({ ...risk, ...withoutTokens(outcome.riskReports?.[riskKey(risk)]) }))
+  foundRisks(outcome).map(risk => ({ ...risk, ...outcome.riskReports?.[riskKey(risk)] }))
 
 const foundRisks = ({ workloads, failures }: Found): readonly CampaignRisk[] =>
   Object.entries(workloads).flatMap(([workload, { conditions, damage = [] }]) => [

@@ -1,6 +1,7 @@
 /** A place at which a fault can be injected: before a request of a service arrives, or before its response does. */
 import type { DatabaseName } from './databases.ts'
 import { looksGenerated } from '../base/secrets/credentials.ts'
+import { withoutTokens } from '../base/secrets/url-tokens.ts'
 import { draw32 } from '../base/random.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import type { PlanOperation } from './workload.ts'
@@ -181,7 +182,7 @@ export const isOfStart = ({ kind }: Pick<InjectionPoint, 'kind'>): boolean => ki
 
 /** Writes `*` for each segment of a path that may be a credential, because plans and tokens hold these names. */
 export const withoutGenerated = (name: string): string =>
-  name.replace(/(?<=\/)[^ /]+/g, segment => (looksGenerated(segment) ? '*' : segment))
+  withoutTokens(name).replace(/(?<=\/)[^ /]+/g, segment => (looksGenerated(segment) ? '*' : segment))
 
 const wordsOf = (name: string): readonly string[] => name.split(/[ /]/)
 

@@ -9,7 +9,7 @@ import { masked } from '../base/secrets/secrets.ts'
 import { hostOf, isSameSink, parseSink, sinkName } from '../base/names/sink-name.ts'
 import { without } from '../base/without.ts'
 import type { SinkDefinition } from '../service/definition/sink-definition.ts'
-import { withoutCredentials } from '../service/definition/sinks.ts'
+import { sinkPattern } from '../service/definition/sinks.ts'
 import { idsIn, withoutIds } from '../service/side-effects.ts'
 import { mayHoldRefusals, namesDeadLetters, suggestsDeadLetters } from '../base/names/dead-letter-names.ts'
 import { deadLetterTablesIn, deadLetterTopicsIn, topicSettingsIn } from './dead-letters.ts'
@@ -172,7 +172,7 @@ const isWritable = (sink: string, { written }: Draft): boolean =>
  * Names the endpoint of an HTTP call. An entry for the whole host would also hold for its other endpoints.
  */
 const endpointOf = (call: string): string =>
-  withoutIds(withoutCredentials(call))
+  withoutIds(sinkPattern(call))
     .split('/')
     .map((segment, at) => (at > 2 && segment.includes('{') ? '*' : segment))
     .join('/')

@@ -75,12 +75,3 @@ it('the terminal and the page give the cause, the line and the fix from the repo
   for (const shown of Object.values(printedWith(cause)))
     for (const part of [cause.code, cause.text, cause.source!, cause.fix!]) expect(shown).toContain(part)
 })
-
-it('no output shows the token of a webhook in the cause of a risk', () => {
-  const text = 'It wrote to POST https://hooks.example/send/x7Kq92LmZp?key=abc, and to POST https://a:b@c.example/d.'
-  const place = 'POST https://hooks.example/send/x7Kq92LmZp'
-  for (const shown of Object.values(printedWith(causeOf('not-idempotent', text, { place })))) {
-    expect(shown).toContain('It wrote to POST https://hooks.example/send/*, and to POST https://c.example/d.')
-    expect(shown).not.toContain('x7Kq92LmZp')
-  }
-})

@@ -37,7 +37,7 @@ export const secretPartsOf = (value: string): readonly string[] =>
   [...new Set([value, value.trim(), ...partsOf(value)])].filter(({ length }) => length >= MIN_LENGTH)
 
 /** An abbreviation, a year, or a word with a version, such as `sms`, `2027`, `oauth2` or `v1beta1`. */
-const SHORT_NAME = /^(?:[a-z]{0,4}|\d{1,4}|(?:v\d)?[a-z]{1,6}\d)$/
+export const SHORT_NAME = /^(?:[a-z]{0,4}|\d{1,4}|(?:v\d)?[a-z]{1,6}\d)$/
 
 /** Tells whether `part` is the path of a URL in `value`, or a segment of it, and has only ordinary words. */
 export function isOrdinaryPathOf(value: string, part: string): boolean {

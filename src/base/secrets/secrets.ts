@@ -81,6 +81,12 @@ export function addCredential(name: string, value: string, number: number, isKep
     else if (earlier.number !== number) masker?.forgetCopies()
 }
 
+/** The arguments with which another thread adds the credentials that the runs of this one have revealed. */
+export type RevealedCredentials = readonly (readonly [name: string, value: string, number: number])[]
+
+export const revealedCredentials = (): RevealedCredentials =>
+  [...revealed.values()].map(({ name, value, number }) => [name, value, number])
+
 /** Forgets the older credentials of runs whose results have been masked. Call this between trials. */
 export function forgetOldCredentials(): void {
   const brief = [...revealed].filter(([, { isKept }]) => !isKept)

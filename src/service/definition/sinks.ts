@@ -2,7 +2,8 @@
  * Looks up the role and settings of each sink, which is a table, topic or HTTP endpoint that gets a service's side
  * effects. They come from `sinks` in the definition.
  */
-import { isRandom } from '../../base/secrets/secret-forms.ts'
+import { masked } from '../../base/secrets/secrets.ts'
+import { withoutTokens } from '../../base/secrets/url-tokens.ts'
 import { hostOf, parseSink, type SinkName, sinkName } from '../../base/names/sink-name.ts'
 import { isStreamsTopic } from '../../base/names/streams-topics.ts'
 import type { SinkDefinition } from './sink-definition.ts'
@@ -76,7 +77,7 @@ export class Sinks {
   line(sink: string, more: SinkDefinition): string {
     const { entry: given = sink, optional, ignore, delivery, allowed } = this.of(sink)
     // The entry of a host would also accept the same at its other endpoints.
-    const entry = withoutCredentials(given === hostOf(sink) ? sink : given)
+    const entry = sinkPattern(given === hostOf(sink) ? sink : given)
     const lists = { ignore: [...ignore, ...(more.ignore ?? [])], allowed: [...allowed, ...(more.allowed ?? [])] }
     const fields = Object.entries(lists).flatMap(([field, names]) =>
       names.length === 0 ? [] : `${field}: [${[...new Set(names)].map(quoted).join(', ')}]`,
@@ -96,21 +97,29 @@ export class Sinks {
 
 const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
 
-/** The address of a webhook may contain its token, which the output of a passing run must not show. */
-export function withoutCredentials(sink: string): string {
-  const [, method, host, path] = /^([A-Z-]+ \w+:\/\/)(?:[^/]*@)?([^/]*)(.*)/is.exec(sink) ?? []
-  return path === undefined ? sink : method! + host + path.replace(/[^/]+/g, part => (isRandom(part) ? '*' : part))
-}
+/** Split at slashes, a call begins with its method and scheme, and an empty segment. */
+const HOST_SEGMENT = 2
 
-/** As `withoutCredentials`, for each call that a sentence names. It also drops their queries. */
-export const withoutCredentialsOfCalls = (text: string): string =>
-  text.replace(/\b[A-Z-]+ \w+:\/\/[^\s`]*[^\s`.,]/g, call => withoutCredentials(call.replace(/\?.*/, '')))
+/**
+ * The name by which a definition can refer to a sink. A mask would match nothing there, so a call has `*` for each
+ * segment that is secret, or that may be a token in another run.
+ */
+export function sinkPattern(sink: string): string {
+  if (parseSink(sink).kind !== 'call') return sink
+  const segments = withoutTokens(sink)
+    .split('/')
+    .map((segment, at) => (at >= HOST_SEGMENT && masked(segment) !== segment ? '*' : segment))
+  const isShown = (): boolean => masked(segments.join('/')) === segments.join('/')
+  // Plain words may be secret together, as the path of `WEBHOOK_URL` is.
+  for (let at = segments.length - 1; at >= HOST_SEGMENT && !isShown(); at--) segments[at] = '*'
+  return segments.join('/')
+}
 
 /** Whether a column is this one, or a field below it. */
 export const isWithin = (column: string, parent: string): boolean =>
   column === parent || column.startsWith(`${parent}.`) || column.startsWith(`${parent}[]`)
 
-function matchesEndpoint(pattern: string, endpoint: string): boolean {
+export function matchesEndpoint(pattern: string, endpoint: string): boolean {
   const wanted = pattern.split('/')
   const given = endpoint.split('/')
   return wanted.length === given.length && wanted.every((segment, at) => segment === '*' || segment === given[at])

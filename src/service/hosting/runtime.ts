@@ -190,6 +190,8 @@ export interface Surroundings {
   disconnects?(groupId: string): void
   /** Is called with the line that creates a consumer, subscribes it or commits, if the runtime can see that. */
   callsConsumer?(call: ConsumerCall, name: string, line: CodeLine | undefined): void
+  /** Is called when the service generates a UUID, if the runtime can see that. */
+  generatedUuid?(uuid: string): void
   /** Is called when the service creates an HTTP request. `path` includes the query. */
   beginsCall?(method: string, path: string): void
   /** Is called just before an HTTP request to another machine is complete. Returns the fault to inject, if any. */

@@ -16,6 +16,7 @@ import { ServiceActivity } from './service-activity.ts'
 import type { ServiceTraffic } from './traffic/service-traffic.ts'
 import { RunCoverage } from './coverage/run-coverage.ts'
 import type { InputRecords } from './injection/input-records.ts'
+import { RunIds } from './secrets/run-ids.ts'
 import type { RunCredentials } from './secrets/run-credentials.ts'
 import type { PostgresContent } from '../databases/postgres/content.ts'
 import type { PostgresSeeds } from '../databases/postgres-seeds.ts'
@@ -74,6 +75,7 @@ export class ServiceState extends UserState<ServiceSettings> {
   readonly coverage = this.given.coverage ?? new RunCoverage(false)
   inputRecords: InputRecords | undefined
   credentials: RunCredentials | undefined
+  readonly runIds = new RunIds()
   /** The machine of the main program, which is the first to start, if the run has a probe. */
   probed: { readonly node: string; isDone: boolean } | undefined
 

@@ -5,7 +5,6 @@
 import type { SinkCounts } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import { withoutCredentials } from '../definition/sinks.ts'
 import type { RunObservation } from './observation/observation.ts'
 import { findAbsences, whyAbsenceIsUnexplained } from './accounting/absences.ts'
 import type { Check, CheckOutcome } from './check.ts'
@@ -116,8 +115,7 @@ function extentOfCheck({ definition, run }: CheckedRun, state: StateResult | und
   const uncheckedFeeds = feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   if (defaultCheck && uncheckedFeeds.length > 0) extent.unchecked = uncheckedFeeds
   if (defaultCheck ? state?.hasComparedValues : run.effects.length > 0) extent.hasOthers = true
-  if (state !== undefined && !state.isPartial)
-    extent.state = state.coverage.map(coverage => ({ ...coverage, sink: withoutCredentials(coverage.sink) }))
+  if (state !== undefined && !state.isPartial) extent.state = state.coverage
   return extent
 }
 

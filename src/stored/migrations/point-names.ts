@@ -3,6 +3,7 @@
  * releases do not say which of a service's programs a message belongs to, or have secrets that are now masked.
  */
 import { isSecretName } from '../../base/secrets/env-file.ts'
+import { withoutTokens } from '../../base/secrets/url-tokens.ts'
 import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../config/injection-point.ts'
 import type { ProjectSecrets } from '../../service/hosting/secrets/project-secrets.ts'
 import { withEndpoint } from '../../service/hosting/injection/call-names.ts'
@@ -67,7 +68,8 @@ export function withMaskedNames(
     const expanded = [String, encodeURIComponent].map(encode =>
       secrets.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
     )
-    const spellings = [message, ...[message, ...expanded, masks.reveal(message)].map(one => masks.hideInName(one))]
+    const hidden = [message, ...expanded, masks.reveal(message)].map(one => masks.hideInName(one))
+    const spellings = [message, ...hidden, ...hidden.map(withoutTokens)]
     const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one =>
       knownMessages.has(one),
     )

@@ -15,6 +15,7 @@ import type { RunningTrial } from '../running-trial.ts'
 import { POSTGRES_HOST } from '../../service/databases/postgres-host.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../service/hosting/process/contract.ts'
 import type { Masks } from '../../service/hosting/secrets/masks.ts'
+import { withoutTokens } from '../../base/secrets/url-tokens.ts'
 import { credentialsOfSession } from '../../service/hosting/secrets/run-credentials.ts'
 import type { HttpRequest } from '../../service/hosting/runtime.ts'
 import { isTelemetry } from '../../service/hosting/telemetry.ts'
@@ -155,6 +156,7 @@ export class LiveCluster extends LiveSimulation<ServiceState> implements LiveSes
 
   override attach(trial: RunningTrial<ServiceState>): void {
     super.attach(trial)
+    credentialsOfSession(this, trial.runState.runIds)
     trial.runState.postgresRecorder = {
       enter: event => this.applyInput(['service', POSTGRES_HOST, event]),
       keep: event => this.recordOnly(POSTGRES_HOST, event),
@@ -282,9 +284,9 @@ export class LiveCluster extends LiveSimulation<ServiceState> implements LiveSes
   /** Creates the gate for an HTTP call. `callee` is set if the call goes to another program of the service. */
   callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate {
     const isInternal = callee === undefined ? undefined : true
-    const messages = isTelemetry(call)
-      ? []
-      : [{ ...messageOfCall(call, this.tracker.has, this.follow), isInternal } as const]
+    const messages = (isTelemetry(call) ? [] : [messageOfCall(call, this.tracker.has, this.follow)]).map(
+      message => ({ ...message, name: withoutTokens(message.name), isInternal }) as const,
+    )
     const connection = { host, peer: callee, cut }
     return {
       request: () => this.passGate('before', messages, connection),

@@ -153,7 +153,7 @@ export class LiveRun {
 
   private leftFiles(beforeInput: FileStamps): LeftFiles {
     const { cluster, sinks } = this
-    const credentials = credentialsOfSession(cluster).masksOfAll()
+    const credentials = credentialsOfSession(cluster).masksOfResults()
     const hide = (text: string): string => credentials.hideAlike(cluster.masks.hide(text))
     return this.processes.leftFiles({ beforeInput, sinks, isInput: cluster.tracker.has, hide })
   }

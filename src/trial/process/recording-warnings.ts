@@ -6,6 +6,7 @@ import { distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { NO_HTTP2 } from '../../service/hosting/process/calls.ts'
 import type { RecordedEvent } from '../../service/hosting/process/events.ts'
+import { IN_PATH } from '../../service/hosting/secrets/http-credentials.ts'
 import { projectSecrets } from '../../service/hosting/secrets/project-secrets.ts'
 import type { CommandService } from '../../service/hosting/workload/command-workload.ts'
 
@@ -27,7 +28,8 @@ export function secretsInData(plan: Plan, service: Pick<CommandService, 'definit
   const sent = [
     ...settings.flatMap(({ name, value }) => distinctiveCredentialsIn(name, value).map(one => [name, one] as const)),
     ...[...ofSamples, ...ofEnvironment].map(({ name, value }) => [name, value] as const),
-    ...eventsOf(plan).flatMap(({ credentials = [] }) => credentials),
+    // A path may also have an id that the process has generated, and stores.
+    ...eventsOf(plan).flatMap(({ credentials = [] }) => credentials.filter(([name]) => name !== IN_PATH)),
   ].filter(([, credential]) => data.includes(credential))
   if (sent.length === 0) return []
   const names = [...new Set(new Map(sent.map(([name, value]) => [value, name])).values())].join(', ')

@@ -31,6 +31,7 @@ import { storedInputOf } from '../../../config/input.ts'
 import { hasOldDates } from './old-dates.ts'
 import { seedsOfSamples } from '../input/sample-steps.ts'
 import { stepOrigins } from '../input/step-origins.ts'
+import type { RunIds } from '../../hosting/secrets/run-ids.ts'
 import type { ServiceState } from '../../hosting/service-state.ts'
 
 export class TrialFeeds {
@@ -61,10 +62,11 @@ export class TrialFeeds {
     plan: readonly PlanOperation[],
     runState: ServiceState,
   ) {
-    return (runState.feeds ??= new TrialFeeds(definition, schemas, plan))
+    return (runState.feeds ??= new TrialFeeds(definition, schemas, plan, runState.runIds))
   }
 
-  private constructor(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[]) {
+  private constructor(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[], ids: RunIds) {
+    ids.add(() => JSON.stringify(plan))
     this.seeds = seedsOf(definition, plan, seedsOfSamples(definition, plan))
     this.origins = stepOrigins(definition, plan)
     const sent = plan.flatMap(({ f, id }) => (f === 'send' || f === 'request' ? [FIRST_ID + id] : []))
@@ -72,7 +74,7 @@ export class TrialFeeds {
     this.input = storedPartsIn(plan)
     const aged = hasOldDates(definition) ? plan.filter(operation => operation.f === 'send') : []
     const agesMs = new Map(aged.map(({ id, ageMs }) => [id, ageMs]))
-    this.payload = withBrokenValues(payloadOf(definition.feeds, schemas, this.input, agesMs), plan)
+    this.payload = withBrokenValues(notingIds(payloadOf(definition.feeds, schemas, this.input, agesMs), ids), plan)
     const unchecked = [...this.input].filter(([, step]) => (step as StoredStep).checked === false)
     this.uncheckedSteps = new Set(unchecked.map(([id]) => FIRST_ID + id))
     for (const operation of plan) {
@@ -178,4 +180,19 @@ export class TrialFeeds {
     const traces = this.withAllIds(runState.sideEffects, runState)
     runState.sideEffects = [...(this.seeds === undefined ? traces : withoutDecoySinks(traces, this.seeds.decoys))]
   }
+}
+
+/** The functions and samples of a feed make parts of its records that the plan does not have. */
+function notingIds(payload: PayloadOf, ids: RunIds): PayloadOf {
+  const noting: PayloadOf = (...record) => {
+    const value = payload(...record)
+    ids.add(value)
+    return value
+  }
+  noting.envelope = (...record) => {
+    const envelope = payload.envelope!(...record)
+    ids.add(envelope.key, ...envelope.headers.map(({ value }) => value))
+    return envelope
+  }
+  return noting
 }

@@ -5,7 +5,7 @@
 import type { Note } from '../../../../checkers/contract.ts'
 import { learnEndpoints } from '../../verdict/baseline/endpoints.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import { Sinks } from '../../definition/sinks.ts'
 import { observeRun } from '../../verdict/observation/observe-run.ts'
 import type { ServiceRuns } from '../../references/service-settings.ts'
 import type { AdaptedCheck } from '../../verdict/service-references.ts'
@@ -27,9 +27,8 @@ export async function adaptDefaultCheck(definition: ResolvedService, runs: Servi
       sinks[entry] = { role: 'bookkeeping' }
     else if (given.role === 'result' && !allowed.includes('wrong-state')) {
       sinks[entry] = { ...given, allowed: [...allowed, 'wrong-state'] }
-      const shown = withoutCredentials(sink)
-      const text = `generated operations also write ${shown}, so it is checked for the ids of records, but not its state`
-      notes.push({ kind: 'sink', sink: shown, amount: 1, text, isOfBaseline: true })
+      const text = `generated operations also write ${sink}, so it is checked for the ids of records, but not its state`
+      notes.push({ kind: 'sink', sink, amount: 1, text, isOfBaseline: true })
     }
   }
   for (const { sink, time } of observed.unlisted?.writes ?? [])

@@ -4,10 +4,9 @@ import { isEnvFile, isSecretName } from '../../../base/secrets/env-file.ts'
 import { isRandom } from '../../../base/secrets/secret-forms.ts'
 import { type KnownSecret, originOf, secretsByLabel } from '../../../base/secrets/secrets.ts'
 import type { Plan } from '../../../plan/plan.ts'
+import { LABELLED_MASKS } from './masks.ts'
 import { holdsCredential, sourceFrom, withReferences } from './secret-references.ts'
 
-/** The masks in a recording add which part of the value they hide, its spelling, and the ids in it. */
-const MASKS = /\[(([^[\]"]+?)(?:\.(?:host|path|part))?(?:[~:][^[\]"]*)?)\]/g
 const MAX_MASKS = 8
 
 const PLACES: Readonly<Record<string, string>> = {
@@ -33,7 +32,7 @@ export function explainMasks(
 function sourcesOfMasks(text: string, workload: string): string | undefined {
   const secrets = secretsByLabel()
   const shown = new Map<string, KnownSecret>()
-  for (const [, label, name] of text.matchAll(MASKS)) {
+  for (const [, label, name] of text.matchAll(LABELLED_MASKS)) {
     const secret = secrets.get(label!) ?? secrets.get(name!)
     if (secret !== undefined) shown.set(`[${secrets.has(label!) ? label : name}]`, originOf(secret))
   }

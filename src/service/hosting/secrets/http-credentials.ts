@@ -10,6 +10,7 @@ import {
 } from '../../../base/secrets/credentials.ts'
 import { isHarmless, isSecretName } from '../../../base/secrets/env-file.ts'
 import { AUTHORIZATION } from '../../../base/secrets/secret-forms.ts'
+import { mayBeToken } from '../../../base/secrets/url-tokens.ts'
 import { jsonIn } from '../../definition/feeds/responses.ts'
 import type { HttpRequest } from '../runtime.ts'
 import { MASK } from './masks.ts'
@@ -65,7 +66,8 @@ const isNoData = ([, value]: Credential): boolean => !RECORD_ID.test(value)
 /** The calls of a recording are masked already. */
 const isNoMask = ([, value]: Credential): boolean => !MASK.test(value)
 
-const textOf = (body: Message['body'] = ''): string => (typeof body === 'string' ? body : Buffer.from(body).toString())
+export const textOf = (body: Message['body'] = ''): string =>
+  typeof body === 'string' ? body : Buffer.from(body).toString()
 
 const isForRecord = ({ url, body }: HttpRequest): boolean => RECORD_ID.test(`${url} ${body}`)
 
@@ -83,6 +85,20 @@ export function presentedIn(call: HttpRequest): readonly Credential[] {
   const login = /^\w+:\/\/[^/:@]*:([^/]+)@/.exec(url)?.[1]
   const fields = [...fieldsIn(url), ...ofBody, ...(login === undefined ? [] : [['password', unescape(login)] as const])]
   return [...inHeaders(call), ...fields.flatMap(declared)].filter(isNoData).filter(isNoMask)
+}
+
+/** A segment of a path has no name of its own. */
+export const IN_PATH = 'path'
+
+/** The parts of a URL that look like tokens, whatever their names are. Some may be ids. */
+export function possibleTokensIn(url: string): readonly Credential[] {
+  const [, path = '', query = ''] = /^(?:\w+:\/\/[^/?]*)?([^?]*)(.*)$/s.exec(url)!
+  const segments = path.split('/').map((segment): Credential => [IN_PATH, unescape(segment)])
+  const parameters = fieldsIn(query).filter(([name]) => !IDEMPOTENCY_HEADER.test(name.toLowerCase()))
+  return [...segments, ...parameters]
+    .filter(([name, value]) => mayBeToken(value) && !isHarmless(name, value))
+    .filter(isNoData)
+    .filter(isNoMask)
 }
 
 /** The credentials that the names of their fields or headers reveal. */

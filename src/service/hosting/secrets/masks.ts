@@ -25,6 +25,8 @@ interface Secret extends SecretForm {
 }
 
 export const MASK = /\[[a-z_][\w.~:-]*\]/i
+/** Finds the label and the name. A mask in a recording adds which part it hides, its spelling, and the ids in it. */
+export const LABELLED_MASKS = /\[(([^[\]"]+?)(?:\.(?:host|path|part))?(?:[~:][^[\]"]*)?)\]/g
 
 /** This many characters cover an id, and the character beside it that shows where the id ends. */
 const ID_CONTEXT = 8

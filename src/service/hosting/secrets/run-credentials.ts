@@ -6,7 +6,16 @@
 import { addCredential } from '../../../base/secrets/secrets.ts'
 import { Masks } from './masks.ts'
 import type { HttpRequest } from '../runtime.ts'
-import { type Credential, declaredIn, issuedBy, mayLogIn, type Message, presentedIn } from './http-credentials.ts'
+import {
+  type Credential,
+  declaredIn,
+  issuedBy,
+  mayLogIn,
+  type Message,
+  possibleTokensIn,
+  presentedIn,
+} from './http-credentials.ts'
+import { RunIds } from './run-ids.ts'
 import type { HostContext, ServiceState } from '../service-state.ts'
 
 /** The credentials of a simulated run, or of the simulation beside real processes. */
@@ -14,7 +23,7 @@ export function credentialsOfRun({ env, runState }: Pick<HostContext, 'env' | 'r
   if (runState.credentials === undefined) {
     const survey = runState.given.pointSurvey
     // Later trials quote the baseline, which is the run with the survey.
-    runState.credentials = new RunCredentials(env.isTraced || survey !== undefined)
+    runState.credentials = new RunCredentials(env.isTraced || survey !== undefined, runState.runIds)
     if (survey !== undefined) survey.hideObtained = text => withoutObtained(text, runState)
   }
   return runState.credentials
@@ -26,21 +35,33 @@ export const withoutObtained = (text: string, runState: ServiceState): string =>
 
 export class RunCredentials {
   private readonly isKept: boolean
+  private readonly ids: RunIds
   /** The name of each credential, by its value. */
   private readonly names = new Map<string, string>()
   /** How many credentials have each name. */
   private readonly counts = new Map<string, number>()
+  /** The credentials that only their look in a URL shows. */
+  private readonly guessed = new Set<string>()
   private readonly masks = new Masks([])
   /** Most runs never need the masks, so they are made on demand. */
   private readonly withoutMask: Credential[] = []
 
   /** @param isKept false for one of the many simulated trials of a campaign, of which only the result is shown */
-  constructor(isKept = true) {
+  constructor(isKept = true, ids = new RunIds()) {
+    this.ids = ids
     this.isKept = isKept
   }
 
   /** The service makes a call. */
   calls(call: HttpRequest): void {
+    this.presents(call)
+    const tokens = possibleTokensIn(call.url).filter(([, value]) => !this.names.has(value) && !this.ids.has(value))
+    for (const [, value] of tokens) this.guessed.add(value)
+    this.add(tokens)
+  }
+
+  /** Like `calls`, but only names and positions show credentials, and not the look of a part of the URL. */
+  presents(call: HttpRequest): void {
     this.add(presentedIn(call))
   }
 
@@ -49,11 +70,17 @@ export class RunCredentials {
     const issued = issuedBy(call, response)
     if (mayLogIn(call)) this.withoutMask.push(...issued.filter(([, value]) => !this.names.has(value)))
     this.add(issued)
+    this.noteIdsOf(response)
   }
 
   /** The service responds to a request. */
   responds(response: Message): void {
     this.add(declaredIn(response))
+    this.noteIdsOf(response)
+  }
+
+  private noteIdsOf({ headers = {}, body }: Message): void {
+    this.ids.add(() => JSON.stringify(headers), body)
   }
 
   /** The masks for what the logins of this run have returned so far. */
@@ -62,9 +89,11 @@ export class RunCredentials {
     return this.masks
   }
 
-  /** The masks for all credentials that this run has revealed so far. */
-  masksOfAll(): Masks {
-    return new Masks([...this.names].map(([value, name]) => [name, value]))
+  /** The masks for results that are still to be checked. A guessed credential may be an id that the check needs. */
+  masksOfResults(): Masks {
+    return new Masks(
+      [...this.names].flatMap(([value, name]) => (this.guessed.has(value) ? [] : [[name, value] as const])),
+    )
   }
 
   /** The credentials of this run that stand in these texts, in any spelling that a report would mask. */
@@ -89,8 +118,11 @@ export class RunCredentials {
 
 const ofSessions = new WeakMap<object, RunCredentials>()
 
-/** The credentials of a run of real processes, which see the traffic before it is masked for the simulation. */
-export function credentialsOfSession(session: object): RunCredentials {
-  if (!ofSessions.has(session)) ofSessions.set(session, new RunCredentials())
+/**
+ * The credentials of a run of real processes, which see the traffic before it is masked for the simulation.
+ * @param ids of the run's input. The first call for a session gives them
+ */
+export function credentialsOfSession(session: object, ids?: RunIds): RunCredentials {
+  if (!ofSessions.has(session)) ofSessions.set(session, new RunCredentials(true, ids))
   return ofSessions.get(session)!
 }

@@ -92,7 +92,7 @@ export const holdsCredential = (operations: unknown): boolean =>
   hasCredential(withInputTexts(operations, text => text.replace(REFERENCES, '')))
 
 /** For a token that must exist. A text that still has a credential becomes a reference that no replay can follow. */
-export const withoutCredentials = <T>(operations: T): T =>
+export const withLostReferences = <T>(operations: T): T =>
   withInputTexts(operations, text => (hasCredential(text.replace(REFERENCES, '')) ? `{{secret:source=${LOST}}}` : text))
 
 /**

@@ -77,7 +77,8 @@ export class Caller {
     const message = makeMessage()
     const credentials = credentialsOfRun(this.context)
     // The body is input. Its credentials are those of samples, or values that the trial has made up.
-    credentials.calls({ ...message, url: message.path, body: '' })
+    credentials.presents({ ...message, url: message.path, body: '' })
+    runState.runIds.add(message.path, message.body, () => JSON.stringify(message.headers))
     const { connection, outcome: first } = exchange(env, to, message, call?.timeoutMs)
     const key = operation.input?.entity?.key
     const request = { id, route, ...(key && { key }), ...message, body: decodeUtf8(message.body), host: to.env.node }

@@ -69,6 +69,10 @@ function effectOf(request: HttpRequest, sinks: Sinks): 'write' | 'bookkeeping' |
   return entry === undefined || entry === hostOf(sink) ? 'read' : role === 'bookkeeping' ? role : 'write'
 }
 
+/** A recording lacks the responses that tell the ids in URLs from tokens, so it lists the tokens that its run found. */
+const noteCredentials = (request: HttpRequest, secrets: RunCredentials, { command }: ResolvedService): void =>
+  command === undefined ? secrets.calls(request) : secrets.presents(request)
+
 /** @param line returns the current line of the user's code */
 export function followCalls(
   context: Context & Pick<HostContext, 'facts'>,
@@ -93,7 +97,8 @@ export function followCalls(
     if (accepts(status, details)) points?.call('after', request, isWrite(request))
   }
   runState.callRecorders.set(env.node, note)
-  const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called'> = {
+  const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called' | 'generatedUuid'> = {
+    generatedUuid: uuid => runState.runIds.add(uuid),
     beginsCall(method, path) {
       if (!env.isTraced) return
       const key = `${method} ${path}`
@@ -104,7 +109,7 @@ export function followCalls(
       lines.set(key, { line: pending === 0 || isDeepStrictEqual(other, own) ? own : common, pending: pending + 1 })
     },
     calls(request) {
-      secrets.calls(request)
+      noteCredentials(request, secrets, definition)
       if (isTelemetry(request)) return undefined
       points?.call('before', request, isWrite(request))
       const fate = fateOf(context, request, note)
@@ -228,7 +233,7 @@ function followServed(note: NoteCall, secrets: RunCredentials, isTraced: boolean
     if (request === undefined || (status === undefined && !isTraced)) return
     const { method, path, headers, bytes } = request
     const call = { method, url: `http://${headers['host']}${path}`, headers, body: bytes.toString(), bytes }
-    secrets.calls(call)
+    secrets.presents(call)
     if (!isTelemetry(call)) note(call, status ?? null, { isInternal: true, isPending: status === undefined, response })
     if (status !== undefined) request = status = response = undefined
   }

@@ -12,7 +12,7 @@ import { commitOrder, entityOrder } from '../baseline/commit-order.ts'
 import { hasDefinedInput } from '../baseline/refused-input.ts'
 import { missedSinks } from '../baseline/required-sinks.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
-import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { Sinks } from '../../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { type AccountedStep, categoryOfRepeat } from '../accounting/account-for-steps.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
@@ -165,7 +165,7 @@ function shiftedTimeDamage(steps: readonly AccountedStep[], { comparison, sinks 
     step: steps.find(({ id }) => ids.includes(id)),
     accept: columns && sinks.line(sink, { ignore: columns }),
     text:
-      `${count(all.length, 'time')} had moved: one in ${withoutCredentials(sink)} is ` +
+      `${count(all.length, 'time')} had moved: one in ${sink} is ` +
       `${inMinutes(laterMs)} ${laterMs > 0 ? 'later' : 'earlier'} than without faults`,
   }))
 }
@@ -180,7 +180,7 @@ function updatedTimeDamage(steps: readonly AccountedStep[], { comparison, sinks 
     accept: sinks.line(sink, { ignore: columns }),
     text:
       `a repeated write set a time that is null without faults in ${count(all.length, 'row')}, such as ` +
-      `${columns[0]} of ${withoutCredentials(sink)}`,
+      `${columns[0]} of ${sink}`,
   }))
 }
 
@@ -191,7 +191,7 @@ function mostCopies(checkedRun: CheckedRun): readonly Damage[] {
     step.repeats
       .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(categoryOfRepeat(repeat, checkedRun)))
       .map(({ sink, effects: { length }, expected }): Damage => {
-        const text = `the id ${step.id} is ${length} times in ${withoutCredentials(sink)}`
+        const text = `the id ${step.id} is ${length} times in ${sink}`
         const damage = { limit: 'copies', amount: length - expected, step, text } as const
         return isRepeatedBySeek(step, checkedRun.run) ? { ...damage, cause: 'seeks-back' } : damage
       }),
@@ -200,7 +200,7 @@ function mostCopies(checkedRun: CheckedRun): readonly Damage[] {
     // A repeat that the sink does not accept is a finding already.
     if (state!.differences.some(({ place }) => place === sink)) continue
     const subject = entity === undefined ? 'a record' : `a step of the entity ${entity}`
-    const text = `${subject} is ${amount + 1} times in ${withoutCredentials(sink)}`
+    const text = `${subject} is ${amount + 1} times in ${sink}`
     all.push({ limit: 'copies', amount, step: undefined, text })
   }
   return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
@@ -245,7 +245,7 @@ function partialDeadLetters(dead: readonly AccountedStep[], { comparison, sinks 
   if (begun.length === 0) return []
   const text =
     `the final state has more changes than the handled input explains: a record in ` +
-    `${withoutCredentials(begun[0]!.deadLetters[0]!)} took effect before it was dead-lettered, or another took effect twice`
+    `${begun[0]!.deadLetters[0]!} took effect before it was dead-lettered, or another took effect twice`
   return [{ limit: 'partialDeadLetters', amount: begun.length, step: undefined, text }]
 }
 
@@ -256,7 +256,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, 
     const withoutId = comparison.state?.partialRequests?.flatMap(({ id, sink }) => (id === step.id ? sink : [])) ?? []
     const notExpected = comparison.exceptions.notExpected?.[step.id] ?? []
     const missed = missedSinks(baseline.required, step).filter(sink => !notExpected.includes(sink))
-    return [...missed, ...withoutId].map(withoutCredentials)
+    return [...missed, ...withoutId]
   }
   const stepsIn = (...categories: AccountedStep['category'][]) =>
     steps.filter(({ category }) => categories.includes(category))
@@ -277,8 +277,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, 
     ...damageOf(
       'deadLetters',
       dead,
-      ({ deadLetters }) =>
-        `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions${othersNote}`,
+      ({ deadLetters }) => `ended in ${deadLetters[0]!} only because of faults or conditions${othersNote}`,
     ),
     ...partialDeadLetters(dead, checkedRun),
     ...lostStepDamage(steps, comparison),
@@ -296,7 +295,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, 
       'mismatchedValues',
       steps.filter(({ id }) => mismatches.has(id)),
       ({ id }) => {
-        const columns = mismatches.get(id)!.map(({ sink, column }) => `${column} of ${withoutCredentials(sink)}`)
+        const columns = mismatches.get(id)!.map(({ sink, column }) => `${column} of ${sink}`)
         return `had different values in ${columns.join(' and ')}, which are equal without faults`
       },
     ),

@@ -6,7 +6,6 @@
  */
 import type { AbsenceReason } from '../../../../checkers/sinks.ts'
 import { count } from '../../../base/text/words.ts'
-import { withoutCredentials } from '../../definition/sinks.ts'
 import { type CheckedStep, sinkEntryName } from '../ids/check-ids.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 
@@ -68,7 +67,7 @@ export function whyAbsenceIsUnexplained(absences: readonly Absence[], isFaultFre
   if (first === undefined) return undefined
   const { length } = unexplained.filter(({ sink }) => sink === first.sink)
   return (
-    `${withoutCredentials(first.sink)} has every record in the baseline, but lacks ${count(length, 'record')} of ` +
+    `${first.sink} has every record in the baseline, but lacks ${count(length, 'record')} of ` +
     `this trial, such as ${first.id}, and nothing explains that` +
     (isFaultFree ? ". If it need not have every record, give it the role 'bookkeeping' in `sinks`" : '')
   )

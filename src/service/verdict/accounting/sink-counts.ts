@@ -6,7 +6,7 @@ import type { SinkCounts } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 import { hostOf, sinkName } from '../../../base/names/sink-name.ts'
-import { isOwnTopic, withoutCredentials } from '../../definition/sinks.ts'
+import { isOwnTopic, sinkPattern } from '../../definition/sinks.ts'
 import { groupCalls } from '../baseline/endpoints.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
@@ -16,7 +16,7 @@ type SinkCount = SinkCounts['places'][number]
 
 export function countSinks(checkedRun: CheckedRun, absences: readonly Absence[]): SinkCounts {
   const { definition, run, steps } = checkedRun
-  const reads = groupCalls([run.unlistedReads ?? []]).map(withoutCredentials)
+  const reads = groupCalls([run.unlistedReads ?? []]).map(sinkPattern)
   const timers = (run.laterTimers ?? []).map(({ source }) => source)
   const unreadFiles = run.realTime?.unreadFiles ?? []
   const requiredSteps = steps.filter(({ isRequired }) => isRequired)

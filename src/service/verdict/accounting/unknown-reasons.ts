@@ -1,6 +1,5 @@
 /** Gives the reasons for an unknown verdict: a trial of a service has run to its end, but has proved nothing. */
 import { count } from '../../../base/text/words.ts'
-import { withoutCredentials } from '../../definition/sinks.ts'
 import { shortList } from '../../../base/text/short-list.ts'
 import { SHORTEN_TIMER } from '../../record/timer-limit.ts'
 import { storesOf } from '../../definition/stores.ts'
@@ -120,7 +119,7 @@ export function whyInputIsRefused({ steps, comparison }: CheckedRun): UnknownVer
   if (missing !== undefined) return coded(missing.code, missing.text)
   const step = steps.find(({ id }) => id === comparison.unnamedDeadLetter)
   if (step === undefined) return undefined
-  const sink = withoutCredentials(step.deadLetters[0]!)
+  const sink = step.deadLetters[0]!
   const named = steps.filter(one => one === step || (one.source === step.source && one.needsDeadLetter))
   return coded(
     'dead-lettered',

@@ -2,7 +2,6 @@
 import { coded, type UnknownVerdict } from '../../../../checkers/verdict.ts'
 import { hostOf, parseSink, sinkName } from '../../../base/names/sink-name.ts'
 import { shortList } from '../../../base/text/short-list.ts'
-import { withoutCredentials } from '../../definition/sinks.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 
@@ -42,7 +41,6 @@ export function whyResultIsUnwritten(checkedRun: CheckedRun): UnknownVerdict | u
   const unlisted = baseline.used
     .filter(one => parseSink(one).kind === parseSink(sink).kind && !run.intermediate.has(one))
     .filter(one => !allListed.some(listed => namesOf(one).includes(listed)))
-    .map(one => withoutCredentials(one))
   const instead =
     unlisted.length === 0 ? '' : `The service writes to ${shortList(unlisted)}, which the definition does not list. `
   // What a fault or a condition has made the service log does not explain a run without them.

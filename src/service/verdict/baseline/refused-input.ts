@@ -7,7 +7,7 @@ import { mayHoldRefusals, namesDeadLetters, suggestsDeadLetters } from '../../..
 import { parseSink, sinkName } from '../../../base/names/sink-name.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { isOwnTopic, type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import { isOwnTopic, type Sinks } from '../../definition/sinks.ts'
 import { shownBody } from '../../hosting/shown-body.ts'
 import { isTopic, type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
@@ -39,7 +39,7 @@ export function deadLettered(steps: readonly LocatedStep[], run: RunObservation)
     const isAll = dead.length === own.length
     const first = isAll ? dead[0] : dead.find(step => !mayBeRefused(step))
     if (first === undefined) continue
-    const sink = withoutCredentials(first.deadLetters[0]!)
+    const sink = first.deadLetters[0]!
     const counted = `${dead.length} of ${own.length} inputs of ${source} reach ${sink}`
     const ofInput = isAll
       ? `the records of ${source} reach ${sink}, so the service seems to reject them. ` +

@@ -8,7 +8,7 @@
 import { hostOf, isSameSink, parseSink, sinkName } from '../../../base/names/sink-name.ts'
 import { shortList } from '../../../base/text/short-list.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { Sinks } from '../../definition/sinks.ts'
 import type { LocatedStep } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { UnreachedWrite } from '../observation/unreached-writes.ts'
@@ -40,8 +40,8 @@ export function unlistedResult(
   const unlisted = results.filter(sink => !isListed(sink))
   const exclusive = unlisted.filter(sink => results.some(other => takesPlaceOf(sink, other)))
   if (exclusive.length > 0) {
-    const other = withoutCredentials(results.find(one => takesPlaceOf(exclusive[0]!, one))!)
-    return problemOf(exclusive, sinks, `Input that reaches ${withoutCredentials(exclusive[0]!)} misses ${other}`)
+    const other = results.find(one => takesPlaceOf(exclusive[0]!, one))!
+    return problemOf(exclusive, sinks, `Input that reaches ${exclusive[0]!} misses ${other}`)
   }
   // Input that reaches no listed result may have missed a write of any kind, such as a call.
   const onlyResults = reached.filter(own => !own.some(isListed)).flat()
@@ -63,7 +63,7 @@ export function unusedWrites({ unreachedWrites = [], tables = [], writes }: RunO
 function problemOf(unlisted: readonly string[], sinks: Sinks, seen: string): BaselineProblem {
   const lines = [...new Set(unlisted.map(sink => sinks.line(sink, {})))].join(', ')
   const text =
-    `input reaches ${shortList(unlisted.map(withoutCredentials))}, which the definition does not list. ${seen}, so ` +
+    `input reaches ${shortList(unlisted)}, which the definition does not list. ${seen}, so ` +
     `the service may have rejected it. For results, add to \`sinks\`: ${lines}. Rejections take the role 'dead-letter'`
-  return { code: 'sink-role-needed', sink: withoutCredentials(unlisted[0]!), text }
+  return { code: 'sink-role-needed', sink: unlisted[0]!, text }
 }

@@ -5,7 +5,7 @@
  * has waited for that tick already.
  */
 import type { Note } from '../../../../checkers/contract.ts'
-import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { Sinks } from '../../definition/sinks.ts'
 import { writesById } from '../observation/observation.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { LateRepeat, ServiceComparison } from '../comparison.ts'
@@ -43,7 +43,7 @@ export async function findLateRepeat(
 /** A late repeat makes the trial unknown, not invalid: the trial itself has no duplicate that a report could show. */
 export function lateRepeatVerdict(repeat: LateRepeat | undefined, allowed: readonly string[]) {
   if (repeat === undefined) return { warnings: [] }
-  const sink = withoutCredentials(repeat.sink)
+  const { sink } = repeat
   const copies = `${sink} has ${repeat.length} copies of ${repeat.id}`
   const text = `the service repeats its late work: if the trial waits longer, ${copies}`
   const warning: Note = { kind: 'sink', sink, amount: repeat.length, text: `${text}.` }

@@ -1,7 +1,6 @@
 /** Finds the steps whose call has the idempotency key of another step's call, so that its host would ignore it. */
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { withoutCredentials } from '../../definition/sinks.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
 import { needsResults } from './changed-sinks.ts'
 import type { CheckedRun } from './id-findings.ts'
@@ -24,7 +23,7 @@ export function reusedKeyFindings({ run, steps, sinks }: CheckedRun): readonly U
       return {
         anomaly: 'never-handled',
         title:
-          `${subjectOf(step)} has no effect at ${withoutCredentials(sink)}: its call has the idempotency key of ` +
+          `${subjectOf(step)} has no effect at ${sink}: its call has the idempotency key of ` +
           `${owner ?? 'another call'}.`,
         because:
           'A host ignores a call whose key it has seen, so derive the key from the id of the input. If only the first ' +

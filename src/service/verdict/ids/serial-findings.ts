@@ -4,7 +4,7 @@
  */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import { withoutCredentials } from '../../definition/sinks.ts'
+import { sinkPattern } from '../../definition/sinks.ts'
 import type { CheckedStep } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
 import { overtakingRecord, repeatedRecord } from './record-findings.ts'
@@ -26,7 +26,7 @@ export function missedWithoutFaults(
   const all = comparison.serialViolations?.filter(({ effects }) => effects === 0) ?? []
   const own = all.filter(({ id }) => id === step.id)
   if (own.length === 0) return undefined
-  const missed = own.map(({ sink }) => withoutCredentials(sink)).join(' or ')
+  const missed = own.map(({ sink }) => sink).join(' or ')
   const title = `${subjectOf(step)} does not change ${missed}, even without faults.`
   const others = `Other ${step.request === undefined ? 'records' : 'requests'} of ${step.source} change ${own.length > 1 ? 'them' : 'it'}.`
   const evidence = { ...serviceEvidence(loss), isWithoutFaults: true }
@@ -66,10 +66,10 @@ export function repeatedWithoutFaults({ comparison, steps }: CheckedRun): readon
     if (effects === 0 || step === undefined) return []
     const repeat = { sink, effects: [], expected: 1, isAllowed: false }
     const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
-    const acceptInFeed = `times: { '${withoutCredentials(sink)}': ${effects} }`
+    const acceptInFeed = `times: { '${sinkPattern(sink)}': ${effects} }`
     return {
       ...finding,
-      title: `${subjectOf(step)} has ${effects} equal side effects in ${withoutCredentials(sink)}, even without faults.`,
+      title: `${subjectOf(step)} has ${effects} equal side effects in ${sink}, even without faults.`,
       because: `If each input should have ${effects}, give it \`${acceptInFeed}\`, which hides that they are equal.`,
       evidence: { ...finding.evidence, isWithoutFaults: true, accept: '', acceptInFeed },
     }

@@ -9,7 +9,7 @@
  * 3. Order 9 makes two equal calls. That is a repeat, which the id check also finds if the calls have its id.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import { type Sinks, matchesEndpoint } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { contentOfStep, sendersOf } from '../observation/step-writes.ts'
 import { isStored } from '../../side-effects.ts'
@@ -192,4 +192,5 @@ async function findRepeated(
   return [...violations.values()]
 }
 
-const timesOf = ({ times }: CheckedStep, sink: string) => times[sink] ?? times[withoutCredentials(sink)]
+const timesOf = ({ times }: CheckedStep, sink: string): number | undefined =>
+  times[sink] ?? Object.entries(times).find(([entry]) => matchesEndpoint(entry, sink))?.[1]

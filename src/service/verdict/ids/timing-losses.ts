@@ -11,7 +11,7 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/names/sink-name.ts'
-import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { Sinks } from '../../definition/sinks.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { byPartition, entityOrder, repeatedOrder } from '../baseline/commit-order.ts'
 import type { ReferenceStep } from '../baseline/reference-runs.ts'
@@ -80,7 +80,7 @@ export async function findTimingLosses(
 export function whyTimingDecides({ baselineLoss }: ServiceComparison, sinks: Sinks): string | undefined {
   if (baselineLoss === undefined) return undefined
   const { id, sink, overtakes } = baselineLoss
-  const loss = `without faults, input ${id} of the baseline misses ${withoutCredentials(sink)}`
+  const loss = `without faults, input ${id} of the baseline misses ${sink}`
   return overtakes === undefined
     ? `${loss} with one timing, and not with another. If only some input should reach it, add to \`sinks\`: ` +
         sinks.line(sink, { optional: true })

@@ -22,7 +22,6 @@ import type { AllowedDamage } from '../../../../checkers/exemptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import { withoutCredentials } from '../../definition/sinks.ts'
 import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../definition/feeds/options.ts'
 import { idsIn, isStored, type SideEffect } from '../../side-effects.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
@@ -167,7 +166,7 @@ export function checkKeyOrder(
   const pairsBySink: Record<string, number> = {}
   for (const [sink, inSink] of groupBy(effects, effect => effect.sink))
     if (isResult(sink) && inSink.some(({ ids }) => [...ids].some(id => checkedFeeds.includes(sources.get(id)!))))
-      pairsBySink[withoutCredentials(sink)] = pairs.filter(one => one.sink === sink && one.earlier.position).length
+      pairsBySink[sink] = pairs.filter(one => one.sink === sink && one.earlier.position).length
   return { findings: reorderings.filter(fails).map(findingOf), risks, pairs: counted.length, pairsBySink }
 }
 
@@ -278,10 +277,9 @@ function textOf({ earlier, later, writes: { place: sink, isOverwrite } }: Reorde
   const noun = earlier.route === undefined ? 'record' : 'request'
   const first = `${noun} ${earlier.id}`
   const second = `${noun} ${later.id}`
-  const shownSink = withoutCredentials(sink)
-  if (isOverwrite) return `${first} overwrote ${second} in ${shownSink}, although that one is newer`
+  if (isOverwrite) return `${first} overwrote ${second} in ${sink}, although that one is newer`
   const order = earlier.route === undefined ? 'follows it and has the same key' : 'was sent after its response'
-  return `${first} reached ${shownSink} after ${second}, which ${order}`
+  return `${first} reached ${sink} after ${second}, which ${order}`
 }
 
 function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {

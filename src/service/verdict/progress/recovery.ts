@@ -17,7 +17,7 @@ import { count, timeSpan } from '../../../base/text/words.ts'
 import type { History } from '../../../history/operation.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { NO_LISTENER } from '../../hosting/requests/exchange.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
@@ -109,8 +109,7 @@ function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | un
   const { id, source, kind = source, request, record, deliveries, outcome, isAcknowledged } = step
   if (step.checks !== 'all') return undefined
   const common = { id, kind, time: deliveries[0] ?? Number.MAX_SAFE_INTEGER, isRequest: request !== undefined }
-  const deadLetter =
-    outcome === 'dead-lettered' ? `a dead letter in ${withoutCredentials(step.deadLetters[0]!)}` : undefined
+  const deadLetter = outcome === 'dead-lettered' ? `a dead letter in ${step.deadLetters[0]!}` : undefined
   if (request !== undefined) {
     const response = request.response ? `status ${request.response.status}` : `no response (${request.error})`
     const refusal = isAcknowledged ? deadLetter : response

@@ -2,7 +2,6 @@
  * Finds the failed requests that have only some of their results, where a result has no id. Each sink is compared by
  * itself, so one may need a reference run with such a request, and another a run without it.
  */
-import { withoutCredentials } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { StateResult } from '../comparison.ts'
 import type { ComparedState } from './state-result.ts'
@@ -37,7 +36,7 @@ export function findPartialRequests(state: ComparedState) {
       partialRequests.push({ id: example.id, sink: lacking })
     else {
       const text =
-        `${withoutCredentials(sink)} shows the effect of a failed request, but ${withoutCredentials(lacking)} does ` +
+        `${sink} shows the effect of a failed request, but ${lacking} does ` +
         'not. Put the id of the request into each result'
       unknown ??= { code: 'indeterminate-step', text }
     }

@@ -6,7 +6,7 @@ import type { SinkCoverage } from '../../../../checkers/sinks.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 import { listed } from '../../../base/text/words.ts'
 import { isSumColumn } from '../baseline/summed-fields.ts'
-import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
@@ -132,7 +132,7 @@ function whyLossMayBeHidden(state: ComparedState, written: readonly string[]): S
   )
   if (sink === undefined) return undefined
   const text =
-    `some writes to ${withoutCredentials(sink)} were repeated, and they cannot be told from others that may be lost. ` +
+    `some writes to ${sink} were repeated, and they cannot be told from others that may be lost. ` +
     'Put the id of the input into each result, or `ignore` a generated value that several results may share. If each ' +
     `write computes the result anew, add ${sinks.line(sink, { allowed: ['never-handled'] })}, which hides any loss there`
   return { code: 'unaccounted-record', text }
@@ -152,7 +152,7 @@ function whyRepeatMayBeHidden(state: ComparedState, written: readonly string[]):
     const step = referenced.find(({ id }) => (inTrial.get(id) ?? 0) > (inReference.get(id) ?? 0))
     if (step === undefined) continue
     const text =
-      `${withoutCredentials(sink)} has the id ${step.id} more often than without faults, and its rows cannot be ` +
+      `${sink} has the id ${step.id} more often than without faults, and its rows cannot be ` +
       'compared. Later steps have that id too, so put the id of each step into its own results'
     return { code: 'unaccounted-record', text }
   }
@@ -171,7 +171,7 @@ function whyNotCompared(
   if (varying.length === 0) return undefined
   const lines = new Set(varying.map(sink => sinks.line(sink, { allowed: ['wrong-state'] })))
   const text =
-    `two runs without faults leave different rows in ${listed(varying.map(withoutCredentials))}, so no value there ` +
+    `two runs without faults leave different rows in ${listed(varying)}, so no value there ` +
     `was compared. If that is intended, add to \`sinks\`: ${[...lines].join(', ')}, which leaves only the check of ids`
   return { code: 'rows-vary', text }
 }

@@ -22,6 +22,7 @@ export interface RandomSource {
   random(): number
   fill<T extends ArrayBufferView | ArrayBuffer>(target: T): T
   bytes(size: number): Buffer
+  readonly onUuid?: ((uuid: string) => void) | undefined
 }
 
 export function randomSourceOf(owner: { draw(): number }): RandomSource {
@@ -39,12 +40,14 @@ export function randomSourceOf(owner: { draw(): number }): RandomSource {
   }
 }
 
-export function randomUUID({ bytes }: RandomSource): string {
+export function randomUUID({ bytes, onUuid }: RandomSource): string {
   const drawn = bytes(UUID_BYTES)
   drawn[6] = (drawn[6]! & VERSION[0]) | VERSION[1]
   drawn[8] = (drawn[8]! & VARIANT[0]) | VARIANT[1]
   const hex = drawn.toString('hex')
-  return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-')
+  const uuid = [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-')
+  onUuid?.(uuid)
+  return uuid
 }
 
 /** Implements `crypto.getRandomValues`. */

@@ -6,7 +6,7 @@
 import type { Stall } from '../../../../checkers/stall.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { InputOperation } from '../../../config/input.ts'
-import { namedDeadLetters, withoutCredentials } from '../../../service/definition/sinks.ts'
+import { namedDeadLetters } from '../../../service/definition/sinks.ts'
 import { settingsOf, sourceOf } from '../../../service/hosting/injection/input-steps.ts'
 import { sentRequests } from '../../../service/hosting/requests/sent-requests.ts'
 import { PROBED_PARTITIONS } from '../input-batches.ts'
@@ -121,7 +121,5 @@ function refusalOf({ cluster, definition, expected }: RecordWaits, id: number): 
   }
   const written = cluster.tracker.messagesOf(id).flatMap(({ kind, sink }) => (kind === 'write' && sink) || [])
   const [sink] = namedDeadLetters(definition, written)
-  return sink === undefined || !expected.hasMissingWrite(id)
-    ? undefined
-    : `a dead letter in ${withoutCredentials(sink)}`
+  return sink === undefined || !expected.hasMissingWrite(id) ? undefined : `a dead letter in ${sink}`
 }

@@ -14,7 +14,7 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { noteFileRead } from '../../../../src/service/hosting/secrets/file-settings.ts'
 import {
   noteFolderOf,
-  withoutCredentials,
+  withLostReferences,
   withReferences,
   withSecretValues,
 } from '../../../../src/service/hosting/secrets/secret-references.ts'
@@ -89,7 +89,7 @@ it('the plain path of a webhook gets a reference', () => {
 
 it('a token of real processes drops a text that no reference can restore, and its replay says so', () => {
   setVariable('API_KEY', 'DUMMY9fQ2xLw7Zp')
-  const stored = withoutCredentials(withReferences('shop', operationsWith(btoa('a:DUMMY9fQ2xLw7Zp'))))
+  const stored = withLostReferences(withReferences('shop', operationsWith(btoa('a:DUMMY9fQ2xLw7Zp'))))
   expect(valueIn(stored)).toBe('{{secret:source=none}}')
   expect(() => withSecretValues('shop', stored)).toThrow('to which a token cannot refer')
 })

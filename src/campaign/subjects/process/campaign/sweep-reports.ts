@@ -25,7 +25,7 @@ import type { ProcessCandidate } from '../../../../plan/sweep/candidate.ts'
 import type { ReportableViolation } from '../confirm.ts'
 import { experimentText } from '../../../../plan/sweep/experiment.ts'
 import { experimentToken } from '../../../../stored/tokens/experiment-token.ts'
-import { withoutCredentials, withReferences } from '../../../../service/hosting/secrets/secret-references.ts'
+import { withLostReferences, withReferences } from '../../../../service/hosting/secrets/secret-references.ts'
 import { isOfStart } from '../../../../config/injection-point.ts'
 import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
 import type { Failure } from '../sweep-failures.ts'
@@ -254,7 +254,7 @@ export function replayOf(
   workload: Workload,
   { configFile, test, words, switches: { isolate = false } }: SweepReports,
 ): { readonly token: string; readonly command: string } {
-  const stored = withoutCredentials(withReferences(workload.name, input))
+  const stored = withLostReferences(withReferences(workload.name, input))
   const pinned = { workload: workload.name, anomaly, instances, experiments, metadata, conditions, variant }
   const token = experimentToken({ ...pinned, input: stored }, stored !== input)
   const isDefaultConfig = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())

@@ -4,6 +4,7 @@
  */
 import { Worker } from 'node:worker_threads'
 import { IS_COMPILED, programFile } from '../../../../base/package-folder.ts'
+import { addCredential, type RevealedCredentials } from '../../../../base/secrets/secrets.ts'
 import type { ReferenceRequest, ReferenceThread } from '../../../../trial/process/parallel-reference.ts'
 import type { ReferenceRun } from '../../../../trial/process/run-reference.ts'
 import type { Share, ShareResult, ShareRunner } from '../run-share.ts'
@@ -11,6 +12,16 @@ import { MAX_RUNS } from '../parallel-runs.ts'
 import type { SweepWorkerData } from './sweep-worker.ts'
 
 const SCRIPT = programFile('src/campaign/subjects/process/campaign/sweep-worker.js')
+
+interface Answer<Result> {
+  readonly result?: Result
+  readonly credentials: RevealedCredentials
+}
+
+function resultOf<Result>({ result, credentials }: Answer<Result>): Result | undefined {
+  for (const credential of credentials) addCredential(...credential)
+  return result
+}
 
 export class SweepThreads {
   readonly runners: readonly ShareRunner[] = []
@@ -56,7 +67,7 @@ export class SweepThreads {
       const stop = (): void => worker.postMessage('stop')
       signal.addEventListener('abort', stop)
       worker.postMessage(request)
-      const result = new Promise<Result | undefined>(resolve => worker.once('message', resolve))
+      const result = new Promise<Answer<Result>>(resolve => worker.once('message', resolve)).then(resultOf)
       return Promise.race([result, exited]).finally(() => signal.removeEventListener('abort', stop))
     }
   }

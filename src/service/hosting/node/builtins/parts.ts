@@ -54,7 +54,7 @@ export function partsOf(incarnation: Incarnation, options: PartsOptions): Parts 
   const timers = timersOf(incarnation)
   const ownTimers = incarnation.programTimers.forNode(timers.globals)
   const clocks = clocksOf(incarnation.env)
-  const randomSource = randomSourceOf(incarnation)
+  const randomSource = { ...randomSourceOf(incarnation), onUuid: incarnation.surroundings.generatedUuid }
   const output = outputOf(incarnation, clocks)
   const net = lazy(() => netOf(incarnation, ownTimers))
   const tls = lazy(() => tlsOf(incarnation, ownTimers))
