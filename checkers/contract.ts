@@ -17,6 +17,7 @@ import type { OperationStats } from '../src/history/operation-stats.ts'
 import type { LinearizabilityOptions } from './linearizability/check-linearizability.ts'
 import type { ResultTypes } from './result-types.ts'
 import type { KnownCause } from './known-source.ts'
+import type { Assumption } from './assumptions.ts'
 
 export type Verdict = 'valid' | 'invalid' | 'unknown'
 
@@ -187,6 +188,8 @@ export interface CheckResult {
   readonly notes?: readonly Note[]
   /** Only of services: damage that an exemption has allowed, and for which the definition states no limit. */
   readonly risks?: readonly AllowedDamage[]
+  /** Only of services: what the verdict has taken for granted about hosts, consumers and databases. */
+  readonly assumptions?: readonly Assumption[]
 }
 
 /** A line for `sinks`, or one for the feed of a topic. */

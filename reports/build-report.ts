@@ -1,6 +1,7 @@
 /** Builds the report model from a verdict, its plan and a traced run. */
 import { findAnomaly } from '../checkers/anomalies.ts'
 import type { Cause } from '../checkers/catalogue/mistakes.ts'
+import { withSafeFix } from '../checkers/catalogue/repeating-fixes.ts'
 import type { Finding } from '../checkers/contract.ts'
 import { GUARANTEES } from '../checkers/guarantees.ts'
 import { formatTime } from '../src/base/time.ts'
@@ -167,7 +168,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whyImpossible: (finding?.historyChecker ? withCycleRetold(finding) : finding)?.contradiction ?? '',
     ...lossInKafka(finding, causes),
     ...(program && { program: { name: program.name, text: program.text } }),
-    ...(causes.length === 0 ? {} : { causes }),
+    ...(causes.length === 0 ? {} : { causes: causes.map(withSafeFix) }),
     ...(settings && { settings }),
     ...(accept !== undefined && { accept }),
     whichFaults: faultSentence(

@@ -9,12 +9,20 @@ import { retiredTermsIn } from '../scripts/docs/retired-terms.ts'
 import { explainName } from '../src/cli/commands/explain.ts'
 import { model } from './reports/model.ts'
 import { REASON_CODES } from '../checkers/catalogue/reason-codes.ts'
+import { mayRepeatCall } from '../checkers/catalogue/repeating-fixes.ts'
 
 it('has an entry for each cause', () => {
   const page = readPage('docs/guides/common-mistakes.md')
   const isDescribed = (code: CauseCode): boolean =>
     exists(entryOf(code)) && (page.includes(`### ${code}\n`) || page.includes(`\`${code}\``))
   expect((Object.keys(MISTAKES) as CauseCode[]).filter(code => !isDescribed(code))).toEqual([])
+})
+
+it('warns of repeated calls in the entry of each cause whose fix may repeat one', () => {
+  const entries = readPage('docs/guides/common-mistakes.md').split(/^#+ /m)
+  const warns = (code: CauseCode): boolean =>
+    entries.some(text => text.startsWith(`${entryOf(code).split('#')[1]}\n`) && text.includes('(#repeated-calls)'))
+  expect((Object.keys(MISTAKES) as CauseCode[]).filter(code => mayRepeatCall(code) && !warns(code))).toEqual([])
 })
 
 it('is named by each form of a report, with the entry of the cause', () => {

@@ -14,7 +14,7 @@ export interface Mistake {
   readonly isSymptom?: true
   /** What the run must show. */
   readonly evidence: string
-  /** The usual fix, if there is one. The settings of particular clients belong in `client-settings.ts`. */
+  /** The usual fix, which `repeating-fixes.ts` completes. The settings of clients belong in `client-settings.ts`. */
   readonly fix?: string
 }
 
@@ -107,8 +107,8 @@ export const MISTAKES = {
       'One try wrote a row and not the result. A retry or the next delivery met that row, and skipped the rest.',
     fix:
       'Skip a record only if its work is finished. Write the mark in one transaction with the result, or with a ' +
-      'row of an outbox for a send. Write it after the result only if the result may be repeated. Go on with the ' +
-      'work if a row is only pending.',
+      'row of an outbox for a send. Write it after the result only if the result may be repeated. A pending row ' +
+      'does not show whether a call was made.',
   },
   'commit-off-by-one': {
     harm: 'repeat',

@@ -9,6 +9,7 @@ import type { TrialRecord } from './trial-record.ts'
 import { addCodeCounts } from '../base/runtime/code-counts.ts'
 import { worstDamage } from '../trial/users/damage-risks.ts'
 import { addStats } from '../history/operation-stats.ts'
+import { mergeAssumptions } from '../../checkers/assumptions.ts'
 
 export interface Sums {
   /** By workload. */
@@ -77,5 +78,6 @@ export function addTotalsWithoutMarks(into: CampaignTotals, more: CampaignTotals
   if (more.conditions !== undefined) into.conditions = addConditionTotals(into.conditions, more.conditions)
   if (more.damage !== undefined) into.damage = worstDamage(into.damage, more.damage)
   if (more.code !== undefined) into.code = addCodeCounts(into.code, more.code)
+  if (more.assumptions !== undefined) into.assumptions = mergeAssumptions(into.assumptions, more.assumptions)
   if (more.notes !== undefined) into.notes = mergeNotes([...(into.notes ?? []), ...more.notes])
 }

@@ -9,8 +9,13 @@ import {
 } from '../base/names/token-form.ts'
 import { decodeNumber, hasValidChecksum } from '../stored/tokens/letters.ts'
 
-/** A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`. */
-const WORD = /([rc]\d-[\w-]{16,}|\w+)([\s\\]+(?=\w))?/g
+/**
+ * A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`, and a
+ * quotation with `>`.
+ */
+const WORD = /([rc]\d-[\w-]{16,}|\w+)([\s\\>]+(?=\w))?/g
+/** Markdown's emphasis, whose underscores would count as part of the word. */
+const EMPHASIS = /(?<![\w-])(_{1,3})([\da-z][\w-]*?)\1(?![\w-])/g
 /** A token or a portable seed may begin like this. */
 const BEGINNING = /^(?:t[56][\da-zA-Z]*|[\da-z]{1,40}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
 
@@ -34,7 +39,10 @@ const isIntact = (word: string): boolean =>
  * are included, so that they are refused instead of being skipped.
  */
 export function intactWords(text: string): string[] {
-  const words = [...text.matchAll(WORD)].map(([, word, space]) => ({ word: word!, continues: space !== undefined }))
+  const words = [...text.replace(EMPHASIS, '$2').matchAll(WORD)].map(([, word, space]) => ({
+    word: word!,
+    continues: space !== undefined,
+  }))
   const found = new Set<string>()
   for (let first = 0; first < words.length; first++) {
     let last = first

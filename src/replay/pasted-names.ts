@@ -23,7 +23,8 @@ const PROMPT = /^(?:\W*[$#%>❯➜]|npx|node)$/
 /** Quotes, brackets and punctuation around a pasted word. */
 const AROUND = /^["'`“”‘’«»<(]+|["'`“”‘’«»>),.;:\\]+$/g
 const SEED_WITH_OPTIONS = /\bseed {2,}(\S+) (?:with \{|--)/
-const INVISIBLE = /[\u00ad\u200b\u2060\ufeff]/g
+/** Characters without width, and colour codes that have lost their escape character. */
+const INVISIBLE = /[\u00ad\u200b\u2060\ufeff]|\[[\d;]+m/g
 
 /** @param most the number of runs that the command takes */
 export function pastedNames(words: readonly string[], most: number): PastedNames {

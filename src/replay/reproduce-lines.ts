@@ -14,11 +14,14 @@ import { flagsBeside, seedArguments, settingsBeside } from './seed-arguments.ts'
 import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { pathHere, quote, trialCommand } from './shell-command.ts'
 import { testCommand } from './test-command.ts'
+import { namesInTest } from './test-source.ts'
 import { portableSeedOf, shortestSeedOf } from '../stored/seeds/portable-seed.ts'
 
 /** Windows allows 8 191 characters in a command line, and Linux 131 071 in an argument. */
 const FITS_ANYWHERE = 8_000
 const FITS_HERE = process.platform === 'win32' ? FITS_ANYWHERE : 100_000
+/** In milliseconds, as in the manual. A test that fails also starts its databases and writes a report. */
+const TIME_LIMIT = '600_000'
 
 /**
  * Where the workload of a run is defined: in this package, in a config file, or in a test. With `'test'`, the file that
@@ -67,7 +70,7 @@ export function pinned(finding: Finding | undefined, plan: Plan, home: Home): st
 }
 
 export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'command' | 'vitest'> {
-  const { home, target, origin, file, point } = run
+  const { home, target, origin, file } = run
   const isPortable = target !== undefined && isToken(target) && target.length <= FITS_ANYWHERE
   // Unlike a path, the seed also works on another machine. On this one it leads to the plan file.
   const bySeed = origin === undefined || isPortable ? undefined : seedCommand(origin, home)
@@ -83,11 +86,21 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
   const option = regressionsOption(name)
   return {
     command: test === undefined ? `${option} among the options of runTrials` : (bySeed ?? testCommand(test, argument)),
-    vitest:
-      point === undefined
-        ? `// Among the options of the runTrials that found it:\n${option},`
-        : `// In a further test of that workload:\nawait runTrials({ workload, ${optionsOf(point)} })`,
+    vitest: (test && furtherTest(run, test)) ?? `// Among the options of the runTrials that found it:\n${option},`,
   }
+}
+
+/** @returns undefined if the failure has no injection point, or if the workload has no name outside its test */
+function furtherTest(run: Reproducible, test: TestCase): string | undefined {
+  const names = run.point && namesInTest(test)
+  if (run.point === undefined || names === undefined) return undefined
+  return [
+    `// Beside the test that found it:`,
+    `${names.test}(${titleOf(run)}, async () => {`,
+    `  await ${names.runTrials}({ workload: ${names.workload}, ${optionsOf(run.point)} })`,
+    // A test of `node:test` has no time limit.
+    test.runner === 'node' ? '})' : `}, ${TIME_LIMIT})`,
+  ].join('\n')
 }
 
 /** @param name a token or a path */
@@ -142,26 +155,24 @@ export function configFlags(home: Home): string[] {
   return config === undefined || resolve(config) === findConfigFile(process.cwd()) ? [] : ['--config', pathHere(config)]
 }
 
-function newTest({ home, anomaly, expect, isolate, point }: Reproducible, target: string): string {
-  const title =
-    anomaly === 'valid' ? 'stays valid' : expect === 'valid' ? `${anomaly} does not come back` : `${anomaly} is seen`
+const titleOf = ({ anomaly, expect }: Reproducible): string =>
+  inCode(anomaly === 'valid' ? 'stays valid' : `${anomaly} ${expect === 'valid' ? 'does not come back' : 'is seen'}`)
+
+function newTest(run: Reproducible, target: string): string {
+  const { home, expect, isolate, point } = run
   const file = configOf(home)
   const config = file === undefined ? '' : `, config: ${inCode(pathHere(file))}`
-  const [name, args, timeoutMs] =
+  const [name, args] =
     point === undefined
-      ? [
-          'replayToken',
-          `${inCode(target)}, { expect: ${inCode(expect)}${config}${isolate ? ', isolate: true' : ''} }`,
-          '60_000',
-        ]
-      : ['runTrials', `{ workload: ${quoted(point.workload)}${config}, ${optionsOf(point)} }`, '300_000']
+      ? ['replayToken', `${inCode(target)}, { expect: ${inCode(expect)}${config}${isolate ? ', isolate: true' : ''} }`]
+      : ['runTrials', `{ workload: ${quoted(point.workload)}${config}, ${optionsOf(point)} }`]
   return [
     "import { test } from 'vitest'",
     `import { ${name} } from 'kafka-trial/vitest'`,
     '',
-    `test(${inCode(title)}, async () => {`,
+    `test(${titleOf(run)}, async () => {`,
     `  await ${name}(${args})`,
-    `}, ${timeoutMs})`,
+    `}, ${TIME_LIMIT})`,
   ].join('\n')
 }
 

@@ -79,6 +79,20 @@ it.each([0, 1, 3, 12])('a crowded pass names each of its %i risks within eight l
     ).toBe(true)
 })
 
+it('a crowded pass names all that it has assumed in one field, and so do its details', () => {
+  const assumptions = [
+    { code: 'idempotency-key', subject: 'host bank.test' },
+    { code: 'synced-writes', subject: 'Redis' },
+  ] as const
+  const text = 'host bank.test honours idempotency keys; Redis syncs every write (`appendfsync always`)'
+  const screen = screenOf({ ...CROWDED, assumptions }, { passes: PASSES })
+  expect(screen).toContain(`  assumed      ${text}`)
+  expect(screen.length).toBeLessThanOrEqual(7)
+  expect(screenOf({ assumptions }, {}, true).filter(line => line.includes('assumed'))).toEqual([
+    `assumed for shop: ${text}`,
+  ])
+})
+
 it('no risk is left out for the sake of the limit', () => {
   const names = CATALOGUE.map(({ name }) => name)
   const text = textOf(screenOf({ ...CROWDED, ...risksUnder(names, 'trial replay a') }))

@@ -22,6 +22,9 @@ const FORMS = [
   '“%”',
   '```\n%\n```',
   '%.',
+  '_%_',
+  'seed __%__:',
+  '[36m%[39m',
   'found duplicate-id in ids, seed %: Id 1 was generated twice',
   '2026-03-02T10:15:07.1234567Z   seed    %\n  report  reports/runs/t5AHkYyJ7NKb/report.html',
   '\u001b[36m%\u001b[39m',
@@ -47,6 +50,7 @@ it('a seed or token may be broken into lines at any letter', () => {
       const start = word.slice(0, at)
       const end = word.slice(at)
       expect(namesIn(`seed ${start}\r\n    ${end}\n  report  x`), start).toEqual([word])
+      expect(namesIn(`> seed ${start}\n> ${end}\n> report  x`), start).toEqual([word])
       expect(pastedNames([start, end], 1).names, start).toEqual([word])
     }
 })

@@ -124,7 +124,13 @@ it('is refused if it is cut off or has a changed letter, and found if it is brok
   const cut = [...seed].map((_, at) => seed.slice(0, at))
   expect([...changed, ...cut].filter(shortSeedIn)).toEqual([])
   expect(intactWords(`seed ${seed.slice(0, 14)}\n  ${seed.slice(14)} of a`)).toEqual([seed])
-  expect(() => baseSeedOf(seed)).toThrow('is the seed of one trial')
+})
+
+it('is refused as a base seed, also with the text around it', () => {
+  const seed = portableSeedOf(originAt('night7', 12))
+  for (const pasted of [seed, `${seed}:`, `\`${seed}\``, `seed ${seed} `])
+    expect(() => baseSeedOf(pasted)).toThrow(`${seed} is the seed of one trial`)
+  for (const own of ['nightly_s1', 'nightly_s1:', 'run 7.']) expect(baseSeedOf(own)).toBe(own)
 })
 
 it('is not printed for an origin that has other options than the run at its place', () => {

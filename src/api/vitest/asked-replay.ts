@@ -17,6 +17,8 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import { keepLine } from './keep-line.ts'
 import { checkReplay, type ReplayInTest, replayTarget } from './replay-in-test.ts'
 import { asService } from '../../../workloads/kinds.ts'
+import { field } from '../../../reports/text/cause-lines.ts'
+import { assumedBy } from '../../campaign/replay/replayed.ts'
 
 /**
  * A trial of another workload changes nothing, so that a forgotten variable cannot skip the trials of a test.
@@ -53,7 +55,13 @@ export async function replayIfAsked(replaying: ReplayInTest): Promise<TrialResul
     const result = await checkReplay(target, name, replayed, { ...replaying, isAsked: true })
     const token = target.kind === 'plan' ? target.reproduction.token : target.token
     const advice = `One trial proves little: run the test again without ${REPLAY_VARIABLE}.`
-    output.print([`PASS ${replayed.workload}  ${advice}`, ...keepLine({ token })].join('\n'))
+    output.print(
+      [
+        `PASS ${replayed.workload}  ${advice}`,
+        ...field('assumed', ...assumedBy(replayed)),
+        ...keepLine({ token }),
+      ].join('\n'),
+    )
     tell(ExitCode.Valid)
     return result
   } catch (error) {

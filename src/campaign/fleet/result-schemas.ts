@@ -17,6 +17,7 @@ import { RUN_KINDS } from '../../plan/conditions/run-list.ts'
 import { seedOriginSchema } from '../../stored/seeds/seed-origin.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { KNOWN_SOURCES } from '../../../checkers/known-source.ts'
+import { ASSUMPTION_CODES } from '../../../checkers/assumptions.ts'
 
 export const countsSchema = z.record(z.string(), z.number())
 const statsSchema = z.record(z.string(), z.object({ ok: count, fail: count, info: count }))
@@ -131,6 +132,7 @@ const COUNTS = {
   code: z.optional(codeCountsSchema),
   sideEffects: z.optional(sinkCountsSchema),
   notes: z.optional(z.array(noteSchema)),
+  assumptions: z.optional(z.array(z.object({ code: z.literal(ASSUMPTION_CODES), subject: z.string() }))),
   damage: z.optional(z.array(damageSchema)),
 }
 

@@ -58,6 +58,7 @@ export async function replayService(
     hasMissedFaults: summary.hasMissedFaults,
     result,
     sideEffects,
+    assumptions: summary.assumptions,
     failures,
     excusesClusterBug: clusterBug !== undefined,
     warnings: [...noteTexts(summary.notes).map(text => `note: ${text}`), ...damageLines(only.workload, summary.damage)],

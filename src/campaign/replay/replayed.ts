@@ -7,6 +7,7 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import type { ReplayedPin, ReplayRequest } from '../../replay/replay-pin.ts'
 import type { Switches } from '../../config/switches.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
+import { assumedTexts, type Assumption, assumptionsIn, mergeAssumptions } from '../../../checkers/assumptions.ts'
 
 export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' | 'signal'> {
   readonly workloads: readonly Workload[]
@@ -46,6 +47,8 @@ export interface Replayed extends Partial<ReplayedPin> {
   readonly result: TrialResult | undefined
   /** What was checked in the runs of real processes. A plan has this in its result. */
   readonly sideEffects?: SinkCounts | undefined
+  /** What the runs of real processes have assumed. */
+  readonly assumptions?: readonly Assumption[] | undefined
   /** Includes cluster bugs, and the allowed anomaly that a token was made to show. */
   readonly failures: readonly ReplayedFailure[]
   /** True if the failures are cluster bugs that do not count. */
@@ -70,3 +73,9 @@ export const shows = ({ verdict, result }: Replayed, expect: string): boolean =>
     : [...(result?.findings ?? []), ...(result?.expected ?? []).map(({ finding }) => finding)].some(
         ({ anomaly }) => anomaly === expect,
       )
+
+/** What a pass has assumed in any of its runs, as at most one text. */
+export const assumedBy = ({ verdict, result, pin, assumptions }: Replayed): string[] =>
+  verdict === 'valid'
+    ? assumedTexts(mergeAssumptions(assumptions, assumptionsIn(result?.results ?? []), pin?.assumptions))
+    : []

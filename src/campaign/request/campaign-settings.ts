@@ -24,6 +24,7 @@ import { type GenerateFlags, generateOptionsOf, withDefaultConfiguration } from 
 import { type Switches, switchesFrom } from '../../config/switches.ts'
 import { isPortableSeed } from '../../base/names/token-form.ts'
 import { isService } from '../../config/workload-kind.ts'
+import { pastedNames } from '../../replay/pasted-names.ts'
 
 /** Names and values are written as on the command line. */
 export interface CampaignSettings extends GenerateFlags, Switches {
@@ -148,10 +149,13 @@ export function baseSeedOf(seed: string | undefined): string {
   if (seed === '@git') return currentCommit()
   if (seed === '') throw new TrialError('usage', '--seed takes a text', 'for example --seed 42')
   // A user's own seed, such as `nightly_s1`, may have the same form, but lacks the long code.
-  if (isPortableSeed(seed) && seed.split('_')[1]!.length > 12)
+  const ofTrial = pastedNames([seed], Infinity).names.find(
+    name => isPortableSeed(name) && name.split('_')[1]!.length > 12,
+  )
+  if (ofTrial !== undefined)
     throw new TrialError(
       'usage',
-      `${seed} is the seed of one trial, and as a base seed it would give other trials`,
+      `${ofTrial} is the seed of one trial, and as a base seed it would give other trials`,
       'give it to `trial replay`, or to `regressions` or `replayToken` in a test',
     )
   return seed

@@ -12,6 +12,7 @@ import { type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
 import { addStats, type OperationStats } from '../../history/operation-stats.ts'
 import { completeSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { hasFailedAsExpected } from '../../trial/expected/expected-marks.ts'
+import { type Assumption, mergeAssumptions } from '../../../checkers/assumptions.ts'
 
 /** The sums over all trials of a campaign, which `runTrials` returns. */
 export interface CampaignTotals {
@@ -52,6 +53,8 @@ export interface CampaignTotals {
   damage?: readonly DamageRisk[]
   /** The worst note of each kind; absent: none. */
   notes?: readonly CampaignNote[]
+  /** What valid trials have taken for granted about hosts, consumers and databases; absent: nothing. */
+  assumptions?: readonly Assumption[]
 }
 
 export function emptyTotals(): CampaignTotals {
@@ -97,6 +100,7 @@ export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): 
     totals.conditions = addConditionTotals(totals.conditions, conditionTotalsOf(summary.conditions))
   if (summary.damage !== undefined) totals.damage = worstDamage(totals.damage, summary.damage)
   if (summary.code !== undefined) totals.code = addCodeCounts(totals.code, summary.code)
+  if (summary.assumptions !== undefined) totals.assumptions = mergeAssumptions(totals.assumptions, summary.assumptions)
   if (summary.notes !== undefined)
     totals.notes = addNotes(totals.notes, summary.notes, summary.seed, summary.origin && completeSeedOf(summary))
 }

@@ -19,6 +19,7 @@ import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 import type { OperationStats } from '../../history/operation-stats.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import type { KnownCause } from '../../../checkers/known-source.ts'
+import { type Assumption, assumptionsIn } from '../../../checkers/assumptions.ts'
 
 export interface CampaignJob {
   readonly index: number
@@ -77,6 +78,8 @@ export interface TrialSummary extends CampaignJob {
   readonly code?: CodeCounts
   /** Only of services: what they did badly without any fault. */
   readonly notes?: readonly Note[]
+  /** Only of valid trials of services; absent: none. */
+  readonly assumptions?: readonly Assumption[]
   /** Only of valid trials of services; absent: none. */
   readonly damage?: readonly DamageRisk[]
   /** Only of a service with a `command`: its experiments, which all together are one trial. */
@@ -178,6 +181,7 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
   const sideEffects = sinkCountsOf(result.results)
   const code = result.results.find(one => one.code !== undefined)?.code
   const notes = notesOf(result.results)
+  const assumptions = result.verdict === 'valid' ? assumptionsIn(result.results) : []
   return {
     verdict: result.verdict,
     virtualUs: result.virtualUs,
@@ -197,6 +201,7 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
     ...(sideEffects === undefined ? {} : { sideEffects }),
     ...(code === undefined ? {} : { code }),
     ...(notes.length === 0 ? {} : { notes }),
+    ...(assumptions.length === 0 ? {} : { assumptions }),
     ...(result.verdict === 'unknown' && result.results.some(({ isHopeless }) => isHopeless)
       ? { isHopeless: true }
       : {}),

@@ -26,6 +26,7 @@ import { defectLines, printWorkloads, resultOf } from './workload-table.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 import { expectedLines, proposedLines } from './expected-lines.ts'
 import { isExpectedMark } from '../../trial/expected/expected-marks.ts'
+import { assumedTexts } from '../../../checkers/assumptions.ts'
 
 export interface SummaryOptions extends PassOptions {
   readonly showsMarks: boolean
@@ -97,9 +98,10 @@ function triedLines(name: string, faultsAtWork: MarkCounts | undefined): string[
 }
 
 export const noteLines = (outcome: CampaignOutcome): readonly string[] => [
-  ...Object.entries(outcome.workloads).flatMap(([name, totals]) =>
-    noteTexts(notesIn(totals)).map(text => `note on ${name}: ${text}`),
-  ),
+  ...Object.entries(outcome.workloads).flatMap(([name, totals]) => [
+    ...assumedTexts(totals.assumptions).map(text => `assumed for ${name}: ${text}`),
+    ...noteTexts(notesIn(totals)).map(text => `note on ${name}: ${text}`),
+  ]),
   ...unreachedBoundLines(outcome),
 ]
 

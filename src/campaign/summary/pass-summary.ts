@@ -1,5 +1,5 @@
 /**
- * Prints a pass in a few lines and in a beginner's words: what was checked, what was not tested, and each risk.
+ * Prints a pass in a few lines and in a beginner's words: what was checked, assumed and not tested, and each risk.
  * `--verbose` and the page of the campaign have the rest.
  */
 import type { Note } from '../../../checkers/contract.ts'
@@ -28,6 +28,7 @@ import type { SummaryOutput } from './summary-output.ts'
 import { firedFaults, sweepTablesOf } from './sweep-lines.ts'
 import { countsOf, untriedExperiments } from './totals-line.ts'
 import { defectLines, faultCounts } from './workload-table.ts'
+import { assumptionText } from '../../../checkers/assumptions.ts'
 
 /** On a terminal of 120 columns, with the lines above the trials. Only very many risks take more. */
 const MAX_LINES = 8
@@ -76,6 +77,9 @@ export function printPass(outcome: CampaignOutcome, options: PassOptions, output
     ...absentFaults(outcome),
     ...ofEach(name => [...faultsLeftOut(name, outcome), ...gapsOf(name, outcome)]),
   ])
+  const assumptions = ofEach(name => (outcome.workloads[name]!.assumptions ?? []).map(one => fact(assumptionText(one))))
+  // The verdict holds only with these, so none is cut.
+  const assumed = { ...fieldOf('assumed', assumptions), cut: [] }
   const risky = riskField(risks, names.length > 1)
   const accepted = acceptedAnomalies(outcome)
   const ofCampaign = campaignFacts(outcome)
@@ -94,9 +98,9 @@ export function printPass(outcome: CampaignOutcome, options: PassOptions, output
     `details: ${namingOf(outcome)('verbose', true)}${page === undefined ? '' : ` or ${page}`}`,
   ].join('; ')
   const room = MAX_LINES - linesAbove - heightOf(`${title} ${ending}`) - heightOf(last)
-  const texts = fitFields([untested, warnings], [risky, checked, warnings, untested], room)
+  const texts = fitFields([untested, warnings], [assumed, risky, checked, warnings, untested], room)
   output.line(`${output.style('green', title)} ${ending}`)
-  for (const field of [checked, untested, risky, warnings])
+  for (const field of [checked, assumed, untested, risky, warnings])
     for (const text of texts.get(field)!) printField(field.label, [text], output)
   output.line(last)
 }

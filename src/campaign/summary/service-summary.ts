@@ -18,6 +18,7 @@ import { processSweeps } from './totals-line.ts'
 import { gapsOf } from './service-gaps.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 import { resultOf } from './workload-table.ts'
+import { assumedTexts } from '../../../checkers/assumptions.ts'
 
 /** Prints nothing if there are no parts. */
 export function printField(label: string, parts: readonly string[], output: SummaryOutput): void {
@@ -54,6 +55,7 @@ export function printServices(outcome: CampaignOutcome, output: SummaryOutput): 
     const sweep = outcome.passes?.find(({ workload }) => workload === name)
     printField('covered', sweep === undefined || word !== 'PASS' ? [] : coveredParts(sweep), output)
     printField('checked', sideEffects === undefined ? [] : checkedParts(sideEffects).checked, output)
+    if (!output.verbose) printField('assumed', assumedTexts(totals.assumptions), output)
     printField('operations', statsLines(totals.stats), output)
     const { variants = [], errorPaths = {} } = conditions ?? {}
     const tried = [count(triedConditions(conditions).length, 'condition')]

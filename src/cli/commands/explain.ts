@@ -36,6 +36,7 @@ import { closest } from '../suggest.ts'
 import { count } from '../../base/text/words.ts'
 import { checkFlags } from '../given-flags.ts'
 import { REASON_CODES, type ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
+import { usualFix } from '../../../checkers/catalogue/repeating-fixes.ts'
 
 interface ExplainFlags extends CommonFlags {
   readonly out: string
@@ -94,7 +95,8 @@ function explainAnomaly(name: string): string[] | undefined {
 
 function explainCause(name: string): string[] | undefined {
   if (!Object.hasOwn(MISTAKES, name)) return undefined
-  const { evidence, fix, isSymptom }: Mistake = MISTAKES[name as CauseCode]
+  const { evidence, isSymptom }: Mistake = MISTAKES[name as CauseCode]
+  const fix = usualFix(name as CauseCode)
   return [
     `${name}: a ${isSymptom ? 'symptom' : 'cause'} of failures in your code`,
     '',

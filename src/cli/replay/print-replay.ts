@@ -8,7 +8,7 @@ import { NOT_FAILING } from '../../campaign/campaign-outcome.ts'
 import { firstDifference } from '../../campaign/subjects/simulation/nondeterminism.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
-import type { Replayed } from '../../campaign/replay/replayed.ts'
+import { assumedBy, type Replayed } from '../../campaign/replay/replayed.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { CHECKPOINT_EVERY } from '../../simulator/kernel/digest.ts'
 import { THIS_PLATFORM } from '../../stored/platform.ts'
@@ -43,6 +43,7 @@ export function printReplay(replayed: Replayed, output: CliOutput): void {
     output.line(output.style('yellow', `failed as expected with ${entryName(entry)}: ${entry.reason}`))
   if (replayed.versionNote !== undefined) output.line(replayed.versionNote)
   if (failures.length === 0 || output.verbose) printChecked(replayed, output)
+  for (const text of assumedBy(replayed)) output.line(`  assumed      ${text}`)
   if (run !== undefined) printRun(run, output)
   if (pin !== undefined && !hasRisk(replayed)) printPin(pin, output)
   if (failures.length === 0 && pendingReport !== undefined) output.note(`  report       ${pendingReport.path}`)

@@ -11,6 +11,7 @@ import { listingFilesOnce, writesThatNeverRan } from '../../base/runtime/code-co
 import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { storedKnown } from '../../stored/stored-known.ts'
 import { expectedFailuresOf } from '../../campaign/summary/expected-lines.ts'
+import { assumptionText } from '../../../checkers/assumptions.ts'
 
 export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
 
@@ -58,6 +59,9 @@ export function campaignJson(outcome: CampaignOutcome): object {
     passes: outcome.passes,
     notes: Object.entries(outcome.workloads).flatMap(([workload, own]) =>
       notesIn(own).map(note => ({ workload, ...note })),
+    ),
+    assumptions: Object.entries(outcome.workloads).flatMap(([workload, { assumptions = [] }]) =>
+      assumptions.map(one => ({ workload, ...one, text: assumptionText(one) })),
     ),
     warnings: warningLines(outcome),
     problems: allProblems(outcome),

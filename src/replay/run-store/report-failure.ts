@@ -25,6 +25,7 @@ import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
 import { entryLine, whyNoEntry } from '../../config/expected-failure.ts'
 import { evidenceOfFailures } from '../../trial/expected/expect-failures.ts'
+import { withSafeFix } from '../../../checkers/catalogue/repeating-fixes.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
 export type SeededFailure = ShrunkFailure & { readonly origin?: SeedOrigin }
@@ -200,7 +201,7 @@ export function withoutReport(
   const text = [
     `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
     ...field('why', finding.contradiction),
-    ...causeLines(finding.causes),
+    ...causeLines(summary.causes),
     ...field('clock', clocks.wrongClocks?.text),
     ...field('when', summary.when?.text),
     ...acceptLines(summary.accept),
@@ -232,7 +233,7 @@ function summaryOf({
     anomaly: finding.anomaly,
     ...(finding.isClusterBug === true ? { isClusterBug: true } : {}),
     ...(clusterNote === undefined ? {} : { clusterNote }),
-    ...(finding.causes === undefined ? {} : { causes: finding.causes }),
+    ...(finding.causes === undefined ? {} : { causes: finding.causes.map(withSafeFix) }),
     ...(accept !== undefined && { accept }),
     ...(needs && { needs }),
     ...failureConditions(plan, needsConditions),

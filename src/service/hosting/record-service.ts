@@ -84,7 +84,19 @@ function recordActivity(activity: ServiceActivity): ActivityRecord {
   const { refusal, unsupported, denied, failedPrograms, loggedErrors, lastOutput } = activity
   const { all: crashes, concludedAt } = activity.crashes
   const { refused } = activity.connections
-  return { refusal, unsupported, denied, crashes, concludedAt, failedPrograms, loggedErrors, refused, lastOutput }
+  const assumptions = [...activity.assumed].map(([code, subject]) => ({ code, subject }))
+  return {
+    refusal,
+    unsupported,
+    denied,
+    assumptions,
+    crashes,
+    concludedAt,
+    failedPrograms,
+    loggedErrors,
+    refused,
+    lastOutput,
+  }
 }
 
 function recordTraffic(traffic: ServiceTraffic, installed: Project['installed']): TrafficRecord {

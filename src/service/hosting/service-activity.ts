@@ -12,6 +12,7 @@ import { ServiceConnections } from './service-connections.ts'
 import { refusedText } from '../refused-connections.ts'
 import { shortened } from '../../base/text/shortened.ts'
 import type { LoggedError } from '../record/service-record.ts'
+import type { Assumption } from '../../../checkers/assumptions.ts'
 
 /** After an uptime of this length a process has recovered from its last failure. */
 const RECOVERED_US = msToUs(10_000)
@@ -62,6 +63,8 @@ export class ServiceActivity {
   unsupported: string | undefined = undefined
   /** The state of the server for which MySQL has denied statements, such as `PERFORMANCE_SCHEMA`. */
   readonly denied = new Set<string>()
+  /** What the models of the databases have taken for granted in this run, by its code. */
+  readonly assumed = new Map<Assumption['code'], Assumption['subject']>()
   readonly crashes = new Crashes()
   readonly connections = new ServiceConnections()
   /** Holds the first `MAX_LOGGED_ERRORS` errors. */

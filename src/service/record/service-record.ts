@@ -20,6 +20,7 @@ import type { TrafficRecord } from './traffic-record.ts'
 import type { UnknownReason } from '../../../checkers/verdict.ts'
 import type { UserRecord } from '../../../workloads/user/user-record.ts'
 import type { CallCounts, CallInCode, CodeOutline } from '../hosting/coverage/code-outline.ts'
+import type { Assumption } from '../../../checkers/assumptions.ts'
 
 export interface ServiceRecord extends UserRecord {
   /** What the history does not say about the steps that the run has sent. */
@@ -133,6 +134,8 @@ export interface ActivityRecord {
   readonly unsupported: string | undefined
   /** The state of the server for which MySQL has denied statements. */
   readonly denied: ReadonlySet<string>
+  /** What the models of the databases have taken for granted. */
+  readonly assumptions: readonly Assumption[]
   readonly crashes: readonly Crash[]
   /** When the trial told the processes to stop. Exits after this time are expected. */
   readonly concludedAt: Micros | undefined

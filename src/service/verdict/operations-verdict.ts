@@ -16,6 +16,7 @@ import { checkCrashes } from '../../../workloads/user/operations/crashes.ts'
 import { recordedStats } from '../../../workloads/user/scripts/run-checkers.ts'
 import type { OperationsReferences } from './service-references.ts'
 import { expectsFailures } from '../../config/expected-failure.ts'
+import { mergeAssumptions } from '../../../checkers/assumptions.ts'
 
 const rereadsIn = (definition: ResolvedService, trial: ServiceRecord, usuallyCommits: boolean) =>
   unexplainedRereads(definition, {
@@ -44,7 +45,14 @@ export function operationsVerdict(
   const result = checkOperations(module, trial, { references, ofInput, ofCrashes: crashes.findings, recovery })
   const notes = [...(result.notes ?? []), ...(references.adapted?.notes ?? []), ...crashes.notes, ...recovery.notes]
   if (ofInput === undefined) notes.push(...denialNotes(trial))
-  return { ...appliedConditions(trial), ...result, ...recordedStats(trial), ...(notes[0] && { notes }) }
+  const assumptions = mergeAssumptions(result.assumptions, trial.activity.assumptions)
+  return {
+    ...appliedConditions(trial),
+    ...result,
+    ...recordedStats(trial),
+    ...(notes[0] && { notes }),
+    ...(assumptions[0] && { assumptions }),
+  }
 }
 
 interface Parts {

@@ -41,6 +41,8 @@ import { checkRecovery } from './progress/recovery.ts'
 import type { ServiceRecord } from '../record/service-record.ts'
 import type { ServiceReferences } from './service-references.ts'
 import { expectsFailures } from '../../config/expected-failure.ts'
+import { mergeAssumptions } from '../../../checkers/assumptions.ts'
+import { assumptionsOfRepeats } from './accounting/trusted-repeats.ts'
 
 const checkWaitsAndCrashes: Check = ({ definition, trial, context, baseline }) => {
   const { findings, notes } = withoutFaults(trial, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
@@ -96,6 +98,7 @@ export function serviceVerdict(
 
   const { whyNothingChecked, explainsIdleness, counts, warnings, risks, unexplainedId } = outcome
   const isIdle = whyNothingChecked !== undefined && (!explainsIdleness || activity.refusal !== undefined)
+  const assumptions = mergeAssumptions(assumptionsOfRepeats(checked), activity.assumptions)
   const [sinkWithoutRole] = comparison.baseline.topicsWithoutRole ?? []
   return trusted(checked, {
     ...(isIdle ? unknown(whyNothingChecked) : attributed(checked, outcome)),
@@ -103,6 +106,7 @@ export function serviceVerdict(
     sideEffects: { records: 0, places: [], ...counts },
     ...(warnings.length > 0 && { notes: warnings }),
     ...(risks.length > 0 && { risks }),
+    ...(assumptions.length > 0 && { assumptions }),
     ...(sinkWithoutRole && { sinkWithoutRole, ...(unexplainedId !== undefined && { unexplainedId }) }),
   })
 }

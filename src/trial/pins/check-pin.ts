@@ -13,6 +13,7 @@ import { whyOutdated } from './outdated-input.ts'
 import { hasChangedArbitraries } from '../../plan/shrink/shrink-values.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
+import type { Assumption } from '../../../checkers/assumptions.ts'
 
 export interface Pin extends Pick<PointSearch, 'isReported' | 'checkers' | 'signal'> {
   /** False for a plan without the digests of a run. Its author has chosen the points, so its faults are not moved. */
@@ -28,6 +29,8 @@ export interface PinCheck {
   readonly missed: readonly number[]
   /** Runs with moved faults. */
   readonly runs: number
+  /** What those runs have assumed; absent: nothing. */
+  readonly assumptions?: readonly Assumption[]
   /** The run with moved faults that has failed. */
   readonly failed?: FailedTrial
   /** Set if the pin has tested nothing. */
@@ -44,11 +47,15 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
   const { isReported, checkers, signal } = pin
   const required = requiredFaults(first, pin)
   const missed = missingFaults(first, required)
-  const { runs, best, finding }: SearchedPoints =
-    pin.isRecorded && (missed.length > 0 || isReported !== undefined)
-      ? await searchPoints(first, { required, isReported, checkers, signal })
-      : { runs: 0, best: first }
-  const check = { missed: missed.map(({ id }) => id), runs }
+  const {
+    runs,
+    best,
+    finding,
+    assumptions = [],
+  }: SearchedPoints = pin.isRecorded && (missed.length > 0 || isReported !== undefined)
+    ? await searchPoints(first, { required, isReported, checkers, signal })
+    : { runs: 0, best: first }
+  const check = { missed: missed.map(({ id }) => id), runs, ...(assumptions.length > 0 && { assumptions }) }
   const moved = best === first ? [] : [movedText(first, best, missed)]
   if (finding !== undefined) return { ...check, failed: { ...best, finding }, warnings: moved }
   // The author of a plan file may have chosen its values, too.

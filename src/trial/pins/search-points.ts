@@ -12,6 +12,7 @@ import { besideClusterBugs } from '../attribution/cluster-bugs.ts'
 import { InjectionPoints } from './injection-points.ts'
 import { chainTo, plansAtEveryPoint, plansWithKill, plansWithMoved, type RunWithPoints } from './move-fault.ts'
 import { unfiredFaults } from './unfired-faults.ts'
+import { type Assumption, assumptionsIn, mergeAssumptions } from '../../../checkers/assumptions.ts'
 
 /** Runs of a pin that passes. A fixed service pays for them in each run of its tests. */
 const RUNS = 6
@@ -32,6 +33,8 @@ export interface SearchedPoints {
   /** The run that failed; else the first valid run in which all faults fired; else the run in which the most fired. */
   readonly best: RunWithPoints
   readonly finding?: Finding
+  /** What the runs have assumed, unless one has failed. */
+  readonly assumptions?: readonly Assumption[]
 }
 
 export function missingFaults({ plan, result }: RunWithPoints, required: readonly number[]): Fault[] {
@@ -52,6 +55,7 @@ export async function searchPoints(first: RunWithPoints, search: PointSearch): P
   const missed = missingFaults(first, required)
   const tried = new Set<string>()
   let runs = 0
+  let assumptions: readonly Assumption[] = []
 
   async function tryPlan(plan: Plan, endsAtAnyAnomaly: boolean) {
     search.signal?.throwIfAborted()
@@ -59,6 +63,7 @@ export async function searchPoints(first: RunWithPoints, search: PointSearch): P
     const points = new InjectionPoints(plan)
     const result = await runAttributed(plan, workload, { observers: [points], ...(checkers && { checkers }) })
     runs++
+    if (result.verdict === 'valid') assumptions = mergeAssumptions(assumptions, assumptionsIn(result.results))
     const violations = result.findings.filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
     const run = { plan, workload, result, points }
     if (violations[0] !== undefined) other ??= { best: run, finding: violations[0] }
@@ -81,7 +86,7 @@ export async function searchPoints(first: RunWithPoints, search: PointSearch): P
     const { run, finding } = await tryPlan(plan, false)
     if (finding !== undefined) return { runs, best: run, finding }
   }
-  return { runs, best, ...other }
+  return { runs, best, assumptions, ...other }
 }
 
 /** Moves the faults that did not fire, and those that they wait for. If all fired, moves the first of each chain. */

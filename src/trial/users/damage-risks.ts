@@ -3,7 +3,7 @@ import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import { type AllowedDamage, USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { RiskReport } from '../../../reports/report-model.ts'
-import { MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
+import { usualFix } from '../../../checkers/catalogue/repeating-fixes.ts'
 
 export interface DamageRisk extends AllowedDamage, Partial<RiskReport> {
   /** The experiment of its trial, such as `kill before OffsetCommit`. Absent if the faults were random. */
@@ -38,7 +38,7 @@ export function limitFor({ limit, ordered = [] }: AllowedDamage): string {
 /** For the replay of a single trial. */
 export const damageLines = (service: string, damage: readonly AllowedDamage[] = []): string[] =>
   damage.map(one => {
-    const fix = one.cause === undefined ? '' : ` The cause is ${one.cause}. ${MISTAKES[one.cause].fix}`
+    const fix = one.cause === undefined ? '' : ` The cause is ${one.cause}. ${usualFix(one.cause)}`
     return `risk of ${service}: ${one.text}.${fix} It is a failure with ${limitFor(one)}`
   })
 

@@ -10,6 +10,7 @@ import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { LONG, NIGHTLY, variants } from '../../long.ts'
 import { KILL, run, sent, SERVICE, service } from '../planted-mistakes.ts'
 import { LATE_WORK_MS } from '../../../src/service/hosting/traffic/late-work.ts'
+import { REPEATED_CALLS } from '../../../checkers/catalogue/repeating-fixes.ts'
 
 const checked = async (...given: Parameters<typeof run>) => (await run(...given)).result
 
@@ -36,6 +37,7 @@ it('names a commit before the work, in the terminal and on the page, and counts 
     ],
   })
   expect(terminalDigest(model, '')).toContain(`  fix     ${causes[0]!.fix}`)
+  expect(causes[0]!.fix).toContain(REPEATED_CALLS)
   expect(verdictHtml(model)).toContain('data-cause="commit-before-work"')
   expect(verdictHtml(model)).not.toContain('id="settings"')
   expect(model.verdict.accept).toBe('')

@@ -53,6 +53,8 @@ export interface MongodbState {
   readonly collections: Collections
   readonly transactions: Transactions
   readonly cursors: Cursors
+  /** A client has asked for `w: 0` or `w: 1`. */
+  hasWeakWrites?: true
 }
 
 interface Request {
@@ -76,6 +78,7 @@ export class MongodbProcess {
     this.state = state
     state.transactions.abortAll()
     state.cursors.kill()
+    if (!machine.isFirst && state.hasWeakWrites) machine.assume({ code: 'no-rollback', subject: 'MongoDB' })
     machine.listen(sizeOf, client => {
       // With too many clients, mongod closes a new connection without a response.
       if (client.injected(['store-connect'], 'a new connection') !== undefined) client.close()
@@ -112,12 +115,20 @@ export class MongodbProcess {
     return this.machine.refuse(`the command ${name}`, hint)
   }
 
+  /** The only member of the replica set meets any concern, so it hides what a weak one risks. */
+  private noteConcerns({ writeConcern, $readPreference }: Document): void {
+    if (writeConcern?.w !== undefined && Number(writeConcern.w) <= 1) this.state.hasWeakWrites = true
+    if (['secondary', 'secondaryPreferred', 'nearest'].includes($readPreference?.mode))
+      this.machine.assume({ code: 'current-secondaries', subject: 'MongoDB' })
+  }
+
   private prepare(command: Document): void {
     const { collections, transactions } = this.state
     const kind = kindOf(command)
     const open = transactions.count
     transactions.adopt(command)
     if (transactions.count < open) this.wake()
+    if (kind !== 'status') this.noteConcerns(command)
     for (const field of ['$clusterTime', '$readPreference', 'maxTimeMS', 'writeConcern', 'commitQuorum'])
       delete command[field]
     if (kind === 'status') return

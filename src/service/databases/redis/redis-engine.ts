@@ -98,6 +98,10 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     process.takeBackAll()
     keyspace.forgetSettings()
     log?.recover(machine)
+    const hasWrites = machine.rowWrites.committed.some(
+      ({ table, hasChanged }) => hasChanged && table.startsWith('key '),
+    )
+    if (log === undefined && !machine.isFirst && hasWrites) machine.assume({ code: 'synced-writes', subject: 'Redis' })
     this.incarnation = new RedisIncarnation(machine, process, keyspace, log)
   }
 

@@ -13,6 +13,7 @@ import { idsIn } from '../../side-effects.ts'
 import { Framer, type SizeOf } from './framer.ts'
 import { shortened } from '../../../base/text/shortened.ts'
 import type { ServiceState } from '../../hosting/service-state.ts'
+import type { Assumption } from '../../../../checkers/assumptions.ts'
 
 /** What a database server tells of its work. */
 export type StoreObservers = Pick<ServiceState, 'rowWrites' | 'dependencies' | 'traffic' | 'activity'>
@@ -80,6 +81,11 @@ export class StoreMachine {
   }
 
   /** Engines report their writes here, so that the order of updates can be checked. */
+  /** Notes that the run relies on a guarantee which the real server may not give. */
+  assume({ code, subject }: Assumption): void {
+    this.options.runState.activity.assumed.set(code, subject)
+  }
+
   get rowWrites(): RowWrites {
     return this.options.runState.rowWrites
   }

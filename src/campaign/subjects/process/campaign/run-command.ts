@@ -40,6 +40,7 @@ import { damageOfRun } from '../run-damage.ts'
 import { reasonIn, reworded } from '../../../../../checkers/verdict.ts'
 import { conditionResultsOf } from './condition-results.ts'
 import type { CommandWorkload } from '../../../../../workloads/kinds.ts'
+import { assumptionsIn } from '../../../../../checkers/assumptions.ts'
 
 export interface CommandRun
   extends
@@ -221,7 +222,9 @@ function totalsOf({ runs, parallelRuns }: ProcessSubject) {
   const notes = mergeTrialNotes(all.flatMap(one => one.notes ?? [])).filter(
     ({ kind }) => kind !== 'wait' && kind !== 'call' && kind !== 'crash',
   )
+  const assumptions = assumptionsIn(all)
   return {
+    ...(assumptions.length > 0 && { assumptions }),
     ...(notes.length > 0 && { notes: maskedSentences(notes) }),
     virtualUs: all.reduce((sum, { virtualUs }) => sum + virtualUs, 0),
     events: all.reduce((sum, { events }) => sum + events, 0),
