@@ -2,16 +2,7 @@
  * Tests that printed commands and tests work unchanged in the folder in which they are printed: in a project that has
  * the package installed, in paths with spaces, and in a clone of the repository.
  */
-import {
-  chmodSync,
-  copyFileSync,
-  cpSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -20,27 +11,11 @@ import type { ReportModel } from '../../reports/report-model.ts'
 import { emptyFolder, type Outcome, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
 import { LONG, NIGHTLY } from '../long.ts'
+import { installedProject } from './project-folder.ts'
 
 afterAll(removeFolders)
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-
-/** A project as npm installs it: the package itself, its dependencies, and the command in `node_modules/.bin`. */
-function project(): string {
-  const cwd = join(emptyFolder(), "somebody's project")
-  const modules = join(cwd, 'node_modules')
-  const main = join(modules, 'kafka-trial/dist/src/cli/main.js')
-  mkdirSync(join(modules, '.bin'), { recursive: true })
-  for (const name of ['dist', 'package.json'])
-    cpSync(join(ROOT, name), join(modules, 'kafka-trial', name), { recursive: true })
-  for (const name of readdirSync(join(ROOT, 'node_modules')))
-    if (!name.startsWith('.')) symlinkSync(join(ROOT, 'node_modules', name), join(modules, name))
-  chmodSync(main, 0o755)
-  symlinkSync(main, join(modules, '.bin/trial'))
-  symlinkSync(join(modules, 'vitest/vitest.mjs'), join(modules, '.bin/vitest'))
-  writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
-  return cwd
-}
 
 const command = ({ stdout, stderr }: Outcome): string =>
   /^ +replay +(.*)$/m.exec(stdout)?.[1] ?? `no command in ${stdout}${stderr}`
@@ -54,7 +29,7 @@ describe('in a project', LONG, () => {
   let found: Outcome
   let report: ReportModel
   beforeAll(async () => {
-    cwd = project()
+    cwd = installedProject()
     mkdirSync(join(cwd, 'my configs'))
     writeFileSync(join(cwd, config), speakerConfig("'wrong'", 'kafka-trial'))
     found = await paste(
@@ -142,13 +117,13 @@ describe.each([
   let cwd: string
   let log: string
   beforeAll(async () => {
-    cwd = project()
+    cwd = installedProject()
     write(cwd, "'wrong'")
     log = (await run(cwd, start)).text
   })
 
   it('the log is enough to repeat the failure in a fresh clone, and to keep it', async () => {
-    const clone = project()
+    const clone = installedProject()
     // With other trials, only the variable or the option can bring the failure back.
     write(clone, "'wrong'", 'seeds: 0')
     expect(await run(clone, lineOf('replay')), log).toMatchObject(FAILED)
@@ -175,7 +150,7 @@ describe.each([
 })
 
 it('the command that resumes a campaign names its folder', LONG, async () => {
-  const cwd = project()
+  const cwd = installedProject()
   writeFileSync(join(cwd, 'other.config.ts'), speakerConfig("'right'", 'kafka-trial'))
   const start =
     "node node_modules/.bin/trial run --config other.config.ts --out 'my runs' --seed 7 --seeds 9999 --jobs 1"

@@ -172,8 +172,11 @@ describe('Redis in a trial', LONG, () => {
     redis('SET early 1 EX 9')
     world.pass(1_100)
     for (const line of ['SET late 1 EX 9', 'SCRIPT LOAD "return 1"']) redis(line)
+    const { assumed } = world.runState.activity
+    expect([...assumed.keys()]).toEqual([])
     world.simulation.machine('redis')[how]()
     world.start()
+    expect([...assumed.keys()]).toEqual(appendfsync === 'always' ? ['synced-writes'] : [])
     const again = world.connect()
     expect([again('KEYS *'), again(`SCRIPT EXISTS ${shaOf('return 1')}`)]).toEqual([kept, [0]])
     world.pass(10_000)

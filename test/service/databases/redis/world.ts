@@ -19,6 +19,7 @@ export class World {
   readonly simulation: Simulation
   /** Of the engine, such as refusals. */
   readonly errors: unknown[] = []
+  readonly runState = newServiceState()
   private readonly server: ReturnType<typeof startRedis>
   private clients = 0
 
@@ -53,7 +54,7 @@ export class World {
       }
     }
     const serve = (env: Env) =>
-      this.server.serve(new StoreMachine({ store: 'redis', env, runState: newServiceState(), isFirst, guarded }))
+      this.server.serve(new StoreMachine({ store: 'redis', env, runState: this.runState, isFirst, guarded }))
     this.simulation.machine('redis').start(serve)
     this.pass(1)
   }
