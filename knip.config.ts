@@ -13,6 +13,7 @@ export default {
     'scripts/*.{ts,mjs}',
     'scripts/browser/{check-matrix.ts,long-plan.mjs}',
     'scripts/mutate/{trial-worker,switches,verdict-switches}.ts',
+    'scripts/slow/reporter.ts',
     'test/released/**/trial.config.ts',
     'test/e2e/state/trial.config.ts',
     'bench/detect/services/*/trial.config.ts',

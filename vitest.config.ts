@@ -5,15 +5,16 @@ import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 import { defineConfig } from 'vitest/config'
 import type { ProjectConfig } from 'vitest/node'
-import { findLongFiles } from './test/setup/long-files.ts'
 import { TIMES_FILE } from './test/setup/processor-time.ts'
 import { Sequencer } from './test/setup/sequencer.ts'
+import { findTaggedFiles } from './test/setup/tagged-files.ts'
 import { COMPILER_FLAGS, HEAP_FLAGS } from './test/setup/v8-flags.ts'
 
 // Vitest cannot pass flags of V8 to its threads, but they start with the flags of this process.
 for (const flag of [...COMPILER_FLAGS, ...HEAP_FLAGS]) setFlagsFromString(flag)
 
-const { longFiles, taggedFiles } = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
+const { guardFiles, longFiles, withoutShortTests } = findTaggedFiles(fileURLToPath(new URL('.', import.meta.url)))
+const dividedFiles = [...guardFiles, ...longFiles]
 const checkArguments = process.argv.includes('--') ? process.argv.slice(process.argv.indexOf('--') + 1) : []
 const testsIn = (...folders: string[]): string[] => folders.map(folder => `test/${folder}/**/*.test.ts`)
 
@@ -34,22 +35,22 @@ const PROJECTS: Record<string, ProjectConfig> = {
   service: { include: SERVICE },
   cli: { include: CLI, exclude: [...SERVICE, '**/node_modules/**'] },
   // The four above in one. Projects share no workers, and each new worker loads and optimizes the simulator again.
-  short: { include: ALL, exclude: [...taggedFiles, '**/node_modules/**'] },
+  short: { include: ALL, exclude: [...withoutShortTests, '**/node_modules/**'] },
+  guard: { include: guardFiles },
   long: { include: longFiles },
-  nightly: { include: longFiles },
-  e2e: { include: filesOfCheck(checkArguments[0]), provide: { longFiles, checkArguments }, testTimeout: 0 },
+  e2e: { include: filesOfCheck(checkArguments[0]), provide: { dividedFiles, checkArguments }, testTimeout: 0 },
 }
 
 // Vitest would run all projects by default, which would repeat the short tests and need real servers.
 const { values } = parseArgs({ strict: false, options: { project: { type: 'string', multiple: true } } })
-const names = values.project === undefined ? ['short', 'long', 'nightly'] : Object.keys(PROJECTS)
+const names = values.project === undefined ? ['short', 'guard', 'long'] : Object.keys(PROJECTS)
 
 const COMMON: ProjectConfig = {
   tags: [
-    { name: 'long', description: 'run by `npm run test:long`, not by `npm test`' },
-    { name: 'nightly', description: 'run only by `npm run test:nightly`' },
+    { name: 'guard', description: 'run for every commit by `npm run test:guards`' },
+    { name: 'long', description: 'run in turn by `npm run test:slow`' },
   ],
-  provide: { longFiles },
+  provide: { dividedFiles },
   isolate: false,
   // The system counts the time of children for a whole process, so a measurement needs a process for each worker.
   ...(TIMES_FILE === undefined ? { pool: 'threads' } : { pool: 'forks', execArgv: [...COMPILER_FLAGS, ...HEAP_FLAGS] }),

@@ -7,9 +7,9 @@ import { describe, it, type TestOptions } from 'vitest'
 /** Options of a slow `it` or `describe`. */
 export const LONG: TestOptions = { tags: ['long'] }
 /** Options of a slow test that every commit must pass: it guards against harm, a leak or a false "valid". */
-export const GUARD: TestOptions = { tags: ['long'] }
+export const GUARD: TestOptions = { tags: ['guard'] }
 /** Options of a test that takes too long for every commit, also within a long `describe`. */
-export const NIGHTLY: TestOptions = { tags: ['nightly'] }
+export const NIGHTLY: TestOptions = { tags: ['long'] }
 
 /** @returns the first of every `n` cases for `npm test`, then the others, each with its options */
 export function shares<T>(

@@ -12,8 +12,8 @@
  *   ```sh check=no        an illustration, which the reader does not run or save
  *
  * Each command runs in a shell of its own, and only `cd` carries over. All but the last of a block must end with 0.
- * Numbers, times and tokens may differ from the shown output, and shown-output.ts says how to shorten it. The part
- * `docs` of .ci/nightly must install the programs that a page needs.
+ * Numbers, times and tokens may differ from the shown output, and shown-output.ts says how to shorten it. The check
+ * `docs` in scripts/slow/checks.ts must list the programs that a page needs.
  */
 import { parse } from 'yaml'
 import { type CodeBlock, codeBlocks } from './markdown.ts'

@@ -1,7 +1,7 @@
 /**
  * `npm run mutate:verdict`: breaks randomly drawn guards of the verdict on services and of their input variants, one
- * at a time in a copy of the tree, and lists those that no test notices. A first run of all tests shows in which of them
- * each mutant would change a decision. Only these run with that mutant, the fastest first, until one fails.
+ * at a time in a copy of the tree, and lists those that no test of every commit notices. A first run shows in which
+ * tests each mutant would change a decision. Only these run with that mutant, the fastest first, until one fails.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -50,7 +50,7 @@ interface Test {
 const drawn = draw(sites, options.seed).slice(0, options.mutants)
 
 function testsPass(filters: readonly string[], variables: object): boolean {
-  const flags = ['--mode=mutation', '--project=short', '--project=long', '--bail=1', '--maxWorkers=1']
+  const flags = ['--mode=mutation', '--project=short', '--project=guard', '--bail=1', '--maxWorkers=1']
   const args = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', ...flags, ...filters]
   const env = { ...process.env, MUTANTS: String(drawn.length), ...variables }
   return spawnSync(process.execPath, args, { cwd: tree, env, stdio: 'ignore', timeout: MAX_TESTS_MS }).status === 0

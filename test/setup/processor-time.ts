@@ -3,6 +3,18 @@ import { appendFileSync, readFileSync } from 'node:fs'
 
 export const TIMES_FILE = process.env['TEST_TIMES']
 
+export interface Cost {
+  readonly processorSeconds: number
+  readonly wallSeconds: number
+}
+
+declare module 'vitest' {
+  interface TaskMeta {
+    /** Of a file, if `TEST_TIMES` is set. */
+    cost?: Cost | undefined
+  }
+}
+
 const TICKS_PER_SECOND = 100
 
 /** The seconds that a process and its descendants have used, whether they have ended or are still running. */
@@ -21,13 +33,21 @@ function processorSeconds(pid = String(process.pid)): number {
   }
 }
 
-/** @returns a function that appends a line with the processor seconds and the wall seconds since this call */
-export function startMeasuring(): (name: string) => void {
-  if (TIMES_FILE === undefined) return () => {}
+/** @returns a function that gives the cost of this process and its descendants since this call */
+export function startClocks(): () => Cost {
   const used = processorSeconds()
   const began = performance.now()
+  return () => ({ processorSeconds: processorSeconds() - used, wallSeconds: (performance.now() - began) / 1000 })
+}
+
+/** @returns a function that appends a line with the processor seconds and the wall seconds since this call */
+export function startMeasuring(): (name: string) => Cost | undefined {
+  if (TIMES_FILE === undefined) return () => undefined
+  const readClocks = startClocks()
   return name => {
-    const seconds = [processorSeconds() - used, (performance.now() - began) / 1000]
-    appendFileSync(TIMES_FILE, `${seconds.map(each => each.toFixed(2)).join('\t')}\t${name.replaceAll('\n', ' ')}\n`)
+    const cost = readClocks()
+    const seconds = [cost.processorSeconds, cost.wallSeconds].map(each => each.toFixed(2))
+    appendFileSync(TIMES_FILE, `${seconds.join('\t')}\t${name.replaceAll('\n', ' ')}\n`)
+    return cost
   }
 }

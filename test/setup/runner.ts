@@ -1,14 +1,15 @@
 /**
- * Gives the tagged tests of a file to the projects `nightly` and `long`, and the others to the other projects. Vitest's
+ * Gives the tagged tests of a file to the projects `guard` and `long`, and the others to the other projects. Vitest's
  * own filter for tags would report the tests of another kind as skipped, which hides those that really were skipped.
  */
 import { inject, type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
 import { forgetSecrets } from '../../src/base/secrets/secrets.ts'
 import { endWarmProcess } from '../cli/warm-process.ts'
-import { startMeasuring } from './processor-time.ts'
+import { type Cost, startMeasuring } from './processor-time.ts'
 
+/** A test has the tags of its file, of its suites and of its own, in this order. The last one decides. */
 const kindOf = (names: readonly (string | undefined)[]): string =>
-  ['nightly', 'long'].find(kind => names.includes(kind)) ?? 'short'
+  names.findLast(name => name === 'guard' || name === 'long') ?? 'short'
 
 function keepTests(suite: RunnerTestSuite, kind: string): void {
   suite.tasks = suite.tasks.filter(task => {
@@ -24,7 +25,7 @@ export default class Runner extends TestRunner {
   declare onCollected: (files: RunnerTestFile[]) => unknown
   private report: Runner['onCollected'] | undefined
   private endFile = startMeasuring()
-  private readonly endTest = new WeakMap<RunnerTask, (name: string) => void>()
+  private readonly endTest = new WeakMap<RunnerTask, (name: string) => Cost | undefined>()
 
   onBeforeCollect(): void {
     this.onCleanupWorkerContext(endWarmProcess)
@@ -55,14 +56,14 @@ export default class Runner extends TestRunner {
   override async onAfterRunSuite(suite: RunnerTestSuite): Promise<void> {
     await super.onAfterRunSuite(suite)
     if (suite !== suite.file) return
-    this.endFile(`file\t${suite.name}`)
+    suite.meta.cost = this.endFile(`file\t${suite.name}`)
     // Each service that a file defines or runs registers its secrets, and the next file shares the thread.
     forgetSecrets()
   }
 
   private divide(file: RunnerTestFile): void {
     const hadTests = file.tasks.length > 0
-    if (inject('longFiles').includes(file.name)) keepTests(file, kindOf([file.projectName]))
+    if (inject('dividedFiles').includes(file.name)) keepTests(file, kindOf([file.projectName]))
     const isEmptied = hadTests && file.tasks.length === 0
     this.config.passWithNoTests = isEmptied
     if (isEmptied) Object.assign(TestRunner.getSuiteHooks(file), { beforeAll: [], afterAll: [] })

@@ -1,5 +1,5 @@
 name: Set up a Linux runner
-description: Provides what the scripts in .ci cannot install themselves.
+description: Provides what .ci/tools.sh cannot install itself.
 runs:
   using: composite
   steps:

@@ -1,0 +1,65 @@
+/** Decides which slow checks run, and in which order. */
+import { createHash } from 'node:crypto'
+import type { Check } from './checks.ts'
+import type { Table } from './table.ts'
+
+/** The processor seconds of the sample that `.ci/run` takes. */
+const SAMPLE_SECONDS = 300
+
+const isTest = ({ script }: Check): boolean => script === undefined
+
+function sortedBy(checks: readonly Check[], keyOf: (check: Check) => string): Check[] {
+  const keys = new Map(checks.map(check => [check, keyOf(check)]))
+  return checks.toSorted((a, b) => Number(keys.get(a)! > keys.get(b)!) - Number(keys.get(a)! < keys.get(b)!))
+}
+
+/**
+ * Those that have waited longest for a pass come first. Among equals, one that has failed comes last, so that it does
+ * not take the turn of one that nobody has tried, and test files stand together, so that they share a run of Vitest.
+ */
+export function inTurn(checks: readonly Check[], table: Table): Check[] {
+  return sortedBy(checks, check => {
+    const { passed, failed } = table.get(check.name) ?? {}
+    return [passed?.time ?? '0', failed === undefined ? 0 : 1, isTest(check) ? 0 : 1].join(' ')
+  })
+}
+
+/** A name is that of a check, or a folder of tests. */
+export const hasName = (check: Check, name: string): boolean =>
+  check.name === name || check.name.startsWith(name.replace(/\/?$/, '/'))
+
+/**
+ * Takes the next step from the head of the queue: one script, or test files that share a run of Vitest. A check whose
+ * recorded time does not fit is passed over. One without a recorded time fits as long as any time is left.
+ */
+export function nextStep(
+  queue: readonly Check[],
+  table: Table,
+  { secondsLeft, workers }: { readonly secondsLeft: number; readonly workers: number },
+): Check[] {
+  const step: Check[] = []
+  if (secondsLeft <= 0) return step
+  let workerSeconds = secondsLeft * workers
+  for (const check of queue) {
+    const seconds = table.get(check.name)?.cost?.wallSeconds ?? 0
+    if (seconds > Math.min(secondsLeft, workerSeconds)) continue
+    if (!isTest(check)) return step.length === 0 ? [check] : step
+    step.push(check)
+    workerSeconds -= seconds
+  }
+  return step
+}
+
+/** Test files that need only Node. The choice depends on the seed and the recorded costs, and on no clock. */
+export function sample(checks: readonly Check[], table: Table, seed: string): Check[] {
+  const candidates = checks.filter(check => isTest(check) && check.needs.length === 0)
+  let left = SAMPLE_SECONDS
+  return sortedBy(candidates, ({ name }) => createHash('sha256').update(`${seed} ${name}`).digest('hex')).filter(
+    ({ name }) => {
+      const seconds = table.get(name)?.cost?.processorSeconds
+      if (seconds === undefined || seconds > left) return false
+      left -= seconds
+      return true
+    },
+  )
+}
