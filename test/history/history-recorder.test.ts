@@ -7,7 +7,7 @@ import { InvariantError } from '../../src/base/assert.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import { HistoryRecorder } from '../../src/history/history-recorder.ts'
 import { validateHistory } from '../../src/history/validate.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 function recording() {
   let now = 0
@@ -136,7 +136,7 @@ describe('a recorder', () => {
     ])
   })
 
-  it('keeps a long history as it was told, also when it is read on the way', NIGHTLY, () => {
+  it('keeps a long history as it was told, also when it is read on the way', LONG, () => {
     let now = 0
     const recorder = new HistoryRecorder(() => now)
     const node = recorder.client('client-1')

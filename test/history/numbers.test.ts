@@ -8,7 +8,7 @@ import { amountOf } from '../../checkers/amount.ts'
 import { parseHistory } from '../../src/history/history-reader.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { trialError } from '../trial-error.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const inJson = (text: string): Json =>
   parseHistory(`{"process":0,"type":"invoke","f":"write","value":${text}}\n`)[0]!.value
@@ -73,7 +73,7 @@ it('whole numbers of any size are added up as they were written', LONG, () => {
   )
 })
 
-it('every double survives a file', NIGHTLY, () => {
+it('every double survives a file', LONG, () => {
   fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), value => {
       expect(inJson(JSON.stringify(value))).toBe(value + 0)

@@ -5,7 +5,7 @@ import { historyDigest } from '../../src/history/history-digest.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
 import { PackedHistory } from '../../src/history/packed-history.ts'
 import { RecordedHistory } from '../../src/history/recorded-history.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const anyJson = fc.jsonValue({ maxDepth: 4 }).map(value => value as Json)
 const anyNumber = fc.oneof(
@@ -35,7 +35,7 @@ const others = fc.dictionary(
 const LENGTH = 45_000
 
 describe('a recorded history', () => {
-  variants.each([3, 15])('comes back as it was (%i cases)', numRuns => {
+  it('comes back as it was', LONG, () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(anyOperation, others), { minLength: 1, maxLength: 50 }), drawn => {
         const operations = Array.from({ length: LENGTH }, (_, index) => {
@@ -51,7 +51,7 @@ describe('a recorded history', () => {
         expect(history.digest).toBe(historyDigest(one))
         expect(samples.map(n => history.operations[n])).toEqual(samples.map(n => operations[n]))
       }),
-      { numRuns },
+      { numRuns: 15 },
     )
   })
 

@@ -12,7 +12,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
-import { LONG, NIGHTLY, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const MS = 1_000
 const REBALANCE = WORKLOADS.find(({ name }) => name === 'rebalance')!
@@ -63,7 +63,7 @@ describe('a plan in which clients are limited', LONG, () => {
     expect(quotas.length).toBeLessThan(60)
   })
 
-  it('limits members of groups, and all is well when it is lifted', NIGHTLY, () => {
+  it('limits members of groups, and all is well when it is lifted', () => {
     const groups = Array.from({ length: 120 }, (_, index) =>
       generatePlan(`quotas-${index}`, { ...DEFAULT_GENERATE_OPTIONS, workload: 'rebalance' }, REBALANCE),
     )
@@ -82,7 +82,7 @@ describe('a plan in which clients are limited', LONG, () => {
     }
   })
 
-  variants.each([
+  it.each([
     ['producer_byte_rate', 'produce-throttled'],
     ['consumer_byte_rate', 'fetch-throttled'],
     ['request_percentage', 'request-throttled'],

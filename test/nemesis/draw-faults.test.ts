@@ -6,7 +6,7 @@ import { type FaultBounds, faultSchedule } from '../../src/nemesis/draw-faults.t
 import { CLUSTER_KINDS, type Fault, type FaultKind, type Role, targetsOf } from '../../src/nemesis/fault.ts'
 import { COMMON_SHAPES } from '../../src/nemesis/partition-shapes.ts'
 import { drawOne, rootOf } from '../../src/plan/seed-random.ts'
-import { LONG, NIGHTLY, oneIn } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const BOUNDS: FaultBounds = {
   kinds: CLUSTER_KINDS,
@@ -56,7 +56,7 @@ describe('a schedule', () => {
     expect(schedules({ maxFaults: 0 }, 20).flat()).toEqual([])
   })
 
-  oneIn(4, NIGHTLY).each(CLUSTER_KINDS)('of the kind %s holds nothing else', kind => {
+  it.each(CLUSTER_KINDS)('of the kind %s holds nothing else', kind => {
     expect(new Set(all({ kinds: [kind] }).map(({ action }) => action.kind))).toEqual(new Set([kind]))
   })
 

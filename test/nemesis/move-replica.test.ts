@@ -10,7 +10,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
 import { SKIPPED } from './skip-reasons.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 function asked(o: { disks: number; pick?: number; role?: 'leader' | 'isr-follower'; at?: number }): SmallWorld {
   const action: FaultAction = {
@@ -65,7 +65,7 @@ describe('a plan', LONG, () => {
     expect(moving.every(plan => several.includes(plan))).toBe(true)
   })
 
-  it('in which replicas move ends well, and they get there', NIGHTLY, () => {
+  it('in which replicas move ends well, and they get there', () => {
     const marks = moving.slice(0, 6).map(plan => {
       const result = runPlan(
         {

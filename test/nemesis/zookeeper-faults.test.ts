@@ -7,7 +7,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const MS = 1_000
 const FIRST = 'zookeeper-201'
@@ -45,7 +45,7 @@ const crash = (host: string, ms: number): FaultAction => ({
 })
 
 describe('a ZooKeeper server with a damaged disk', LONG, () => {
-  variants.each<[string, FaultAction]>([
+  it.each<[string, FaultAction]>([
     ['a flipped bit', flip(FIRST, 0)],
     ['a bad sector', { kind: 'bad-sector', ...on(FIRST, 0) }],
     ['a flipped bit in its other file', flip(FIRST, 1)],

@@ -14,7 +14,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { lossyBudget } from '../../src/backend/plan-guarantees.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { SMALL, WORKLOAD_NAMES, drawn, drawnPlans, problemsOf } from './fixture.ts'
-import { LONG, NIGHTLY, oneIn, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 /** Only the sweep of a service has the first three. The last has no cause in Kafka's source, and stays for stored plans. */
 const NEVER_DRAWN: readonly FaultKind[] = ['stall-replication', 'delay-message', 'drop-message', 'index-write-error']
@@ -147,7 +147,7 @@ describe('what the user fixes', () => {
     expect(new Set(plans.map(({ timing }) => timing.chaosUs)).size).toBeGreaterThan(30)
   })
 
-  variants.each(CLUSTER_FAMILIES)('faults of the family %s only', family => {
+  it.each(CLUSTER_FAMILIES)('faults of the family %s only', LONG, family => {
     const plans = drawnPlans(60, { families: [family] })
     // A broker that stays down belongs to the shape of the cluster, not to the requested faults.
     const kinds = kindsIn(
@@ -205,7 +205,7 @@ describe('what the user fixes', () => {
     expect([most('low'), most('normal'), most('high')]).toEqual([3, 9, 18])
   })
 
-  oneIn(4, NIGHTLY).each(PROFILE_NAMES)('the configuration %s', profile => {
+  it.each(PROFILE_NAMES)('the configuration %s', LONG, profile => {
     for (const plan of drawnPlans(16, { profile })) {
       const [topic] = plan.topics
       const producers = producersIn(plan)

@@ -8,7 +8,6 @@ import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
 import { expectSameWhenReworded } from '../reports/reworded-events.ts'
 
 const FOLDER = fileURLToPath(new URL('../corpus', import.meta.url))
@@ -19,18 +18,15 @@ const plans = corpusFiles(FOLDER).map(path => ({
 
 it('the corpus has its plans', () => expect(plans.length).toBeGreaterThan(100))
 
-for (const [index, { name, note, plan, expect: expected }] of plans.entries()) {
+for (const { name, note, plan, expect: expected } of plans) {
   const workload = findWorkload(plan.workload)!
-  const options = index === 0 ? {} : LONG
-  // Attribution runs the plan of a known issue several times, so each commit gets only a sample of those that pass.
-  const isNightly = name.startsWith('known-') && expected?.verdict === 'valid' && index % 3 !== 0
   let digests: object | undefined
 
-  it(`${name}: ${note ?? 'no note'}`, isNightly ? NIGHTLY : options, async () => {
+  it(`${name}: ${note ?? 'no note'}`, async () => {
     expect(expectationOf(await runAttributed(plan, workload, {}))).toEqual(expected)
   })
 
-  it(`${name} is explained alike when its texts are reworded`, name.startsWith('kip-') ? LONG : NIGHTLY, async () => {
+  it(`${name} is explained alike when its texts are reworded`, async () => {
     const trace = new ColumnarTrace()
     const result = await runAttributed(plan, workload, { trace })
     digests = result.digests
@@ -38,7 +34,7 @@ for (const [index, { name, note, plan, expect: expected }] of plans.entries()) {
     expectSameWhenReworded({ plan, result, trace, isShipped: true })
   })
 
-  it(`${name} has the same digests in the command line`, index % 64 === 0 ? LONG : NIGHTLY, async () => {
+  it(`${name} has the same digests in the command line`, async () => {
     digests ??= (await runAttributed(plan, workload, { trace: new ColumnarTrace(), checkers: [] })).digests
     const { stdout } = await trial(FOLDER, 'corpus', 'run', name, '--dir', '.', '--reporter', 'json')
     expect(JSON.parse(stdout)).toEqual([{ name, ok: true, ...expected, digests }])

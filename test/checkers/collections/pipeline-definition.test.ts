@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { exactlyOnceChecker } from '../../../checkers/collections/exactly-once-checker.ts'
 import { checkHistory } from '../../../checkers/recorded/check-history.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { isExplained } from './pipeline-definition.ts'
 import { pipelineCase } from './pipeline-histories.ts'
 import { h, checkWith } from './recorded-history.ts'
@@ -22,7 +22,7 @@ function compare(count: number): void {
   expect(invalid / count).toBeGreaterThanOrEqual(0.25)
 }
 
-it('agrees with the definition on 1 000 histories', LONG, () => compare(1_000))
+it('agrees with the definition on 1 000 histories', GUARD, () => compare(1_000))
 it('agrees with the definition on 20 000 histories', LONG, () => compare(20_000))
 
 const A = '["x",0]'

@@ -12,7 +12,7 @@ import { guaranteesFor, withAllowedByFixes } from '../../../checkers/guarantees.
 import { anomaliesAllowedBy } from '../../../src/catalogue/known-issues/fix-costs.ts'
 import { STRICT } from '../history-fixture.ts'
 import { type CollectionCase, h, checkWith } from './recorded-history.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 
 const A = '["in-0",5]'
 const B = '["in-0",6]'
@@ -569,7 +569,7 @@ it('names an input by its partition and offset, and any other value as it is', (
 })
 
 describe('one violation among many', () => {
-  it('is found, and nothing without it', LONG, () => {
+  it('is found, and nothing without it', GUARD, () => {
     const inputs = Array.from({ length: 3_000 }, (_, at) => JSON.stringify([`in-${at % 8}`, at >> 3]))
     const pipeline = (outputs: readonly string[]): ReturnType<typeof h> =>
       h(

@@ -10,7 +10,7 @@ import { setFullChecker } from '../../../checkers/collections/set-full-checker.t
 import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { type CollectionCase, h, checkWith } from './recorded-history.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 
 /** Cases from Jepsen: set-test in checker_test.clj, and the definitions of set-full. */
 const SET: readonly CollectionCase[] = [
@@ -295,7 +295,7 @@ describe('set-full', () => {
     ])
   })
 
-  it('agrees with its definition', LONG, () => {
+  it('agrees with its definition', GUARD, () => {
     // Each process adds an element or reads. Completions come in any order, and reads return anything.
     const event = fc.record({
       process: fc.integer({ min: 0, max: 2 }),

@@ -6,7 +6,7 @@ import { stalenessOf } from '../../../checkers/consistency/check-calls.ts'
 import { KeyReads, type WeakConsistency } from '../../../checkers/consistency/weak-consistency.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'
 import type { Json, Operation, OperationType } from '../../../src/history/operation.ts'
-import { itScaled, oneIn } from '../../long.ts'
+import { GUARD, itScaled } from '../../long.ts'
 
 type DataType = 'register' | 'set'
 type Promises = readonly WeakConsistency[]
@@ -97,11 +97,11 @@ const violationsIn = (calls: readonly ApiCall[], type: DataType, ...promised: Pr
   new KeyReads(calls, type).findViolations(promised, () => true)
 
 describe.each(['register', 'set'] as const)('a %s', type => {
-  oneIn(3).describe.each([
+  describe.each([
     ['read-your-writes', 'own-write-not-read'],
     ['monotonic-reads', 'nonmonotonic-read'],
     ['convergent', 'not-converged'],
-  ] as const)('that promises %s', (promise, anomaly) =>
+  ] as const)('that promises %s', GUARD, (promise, anomaly) =>
     itScaled('is checked as the definition says', 5_000, numRuns => {
       const seen: string[] = []
       const agrees = fc.property(histories(type), calls => {

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { CommittedLog, ShadowLog } from '../../../checkers/invariants/shadow-log.ts'
 import { below, draw32 } from '../../../src/base/random.ts'
 import { type Batch, BatchColumns, DAMAGED } from '../../../src/simulator/api/batch-columns.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 
 const batch = (baseOffset: number, lastOffset: number, leaderEpoch = 1, crc = baseOffset): Batch => ({
   baseOffset,
@@ -130,7 +130,7 @@ describe('a committed log', () => {
     }
   })
 
-  it('agrees with a plain comparison under random changes', LONG, () => {
+  it('agrees with a plain comparison under random changes', GUARD, () => {
     let mismatches = 0
     let longest = 0
     for (let seed = 0; seed < 60; seed++) {

@@ -3,7 +3,7 @@
  * histories come from simulated databases at every level. Both must always agree: the checker reports every impossible
  * history, and no possible history.
  */
-// @module-tag long
+// @module-tag guard
 import { describe, expect } from 'vitest'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'

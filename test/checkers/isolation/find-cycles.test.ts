@@ -19,7 +19,7 @@ import {
 } from '../../../checkers/isolation/dependency-graph.ts'
 import { findCycles } from '../../../checkers/isolation/find-cycles.ts'
 import { KeyedRandom } from './seeded.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 interface Edge {
   readonly from: number
@@ -89,7 +89,7 @@ function forbidden(model: string, anomaly: string): boolean {
 const COUNT = Number(process.env['ISOLATION_HISTORIES'] ?? 6_000)
 
 describe('cycles of random graphs', () => {
-  oneIn(4).each([
+  it.each([
     ['of data edges', [WW, WR, RW, RW]],
     ['with session order', [WW, WR, RW, PROCESS]],
     ['with all edges', [WW, WR, RW, RW, PROCESS, REALTIME, REALTIME]],
@@ -128,7 +128,7 @@ describe('cycles of random graphs', () => {
     expect(cyclic).toBeLessThan(COUNT / 4)
   })
 
-  it('through junctions are those through the edges that they stand for', LONG, () => {
+  it('through junctions are those through the edges that they stand for', GUARD, () => {
     for (let seed = 1; seed <= 300; seed++) {
       const random = new KeyedRandom(seed)
       const [readers, writers] = [0, 1].map(() => Array.from({ length: 30 }, () => random.below(40)))
@@ -215,7 +215,7 @@ describe('a search', () => {
     expect(run(1_000_000).unfinished).toBeUndefined()
   })
 
-  it('ends when the time is up', LONG, () => {
+  it('ends when the time is up', GUARD, () => {
     let asked = 0
     const { unfinished } = findCycles(ring(300_000), new Budget({ expired: () => ++asked > 1 }))
     expect(unfinished).toMatch(/the search was stopped after \d+ steps/)

@@ -9,7 +9,7 @@ import type { Json, Operation } from '../../../src/history/operation.ts'
 import { isSerializable } from './brute-force.ts'
 import { KeyedRandom } from './seeded.ts'
 import { type Level, simulate } from './simulated-database.ts'
-import { itScaled, LONG, NIGHTLY } from '../../long.ts'
+import { itScaled, LONG } from '../../long.ts'
 
 function isProven(operations: readonly Operation[]): boolean {
   const history = new ListAppendHistory()
@@ -54,7 +54,7 @@ describe('a serial order', () => {
     })
   }
 
-  it('is found in long histories of many clients, some of whose transactions fail or get no answer', NIGHTLY, () => {
+  it('is found in long histories of many clients, some of whose transactions fail or get no answer', LONG, () => {
     for (let seed = 1; seed <= 10; seed++) {
       expect(
         isProven(

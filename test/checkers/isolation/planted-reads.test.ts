@@ -2,12 +2,11 @@
  * Tests that the checker finds and names a single wrong read in the middle of a long valid list-append history, and
  * that it accepts the near miss.
  */
-// @module-tag long
-import { describe, expect } from 'vitest'
+// @module-tag guard
+import { describe, expect, it } from 'vitest'
 import { listAppendHistory } from '../../../bench/checkers/transaction-histories.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { listOperations } from './transaction-fixture.ts'
-import { oneIn } from '../../long.ts'
 
 type Micro = readonly ['append' | 'r', string, Json]
 type Transaction = readonly [outcome: 'ok' | 'fail' | 'info', ...micros: readonly Micro[]]
@@ -88,7 +87,7 @@ function planted(transactions: readonly Transaction[]): Operation[] {
 }
 
 describe('in a history of 20 000 transactions', () => {
-  oneIn(3).each(Object.entries(PLANTS))('%s is found, and its near miss is not', (anomaly, { shows, nearMiss }) => {
+  it.each(Object.entries(PLANTS))('%s is found, and its near miss is not', (anomaly, { shows, nearMiss }) => {
     expect(listOperations(planted(shows)).counts).toHaveProperty(anomaly, 1)
     expect(listOperations(planted(nearMiss)).counts).toEqual({})
   })

@@ -11,7 +11,7 @@ import { guaranteesFor } from '../../../checkers/guarantees.ts'
 import { checkListAppend } from '../../../checkers/isolation/list-append-checker.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { STRICT } from '../history-fixture.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const context = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {} }
 const check = (operations: Iterable<Operation>): CheckResult => checkListAppend(operations, context)
@@ -47,7 +47,7 @@ describe('100 000 transactions', () => {
     }
   })
 
-  it('of which near misses report nothing', NIGHTLY, () => {
+  it('of which near misses report nothing', LONG, () => {
     expect(check(plantCycles(base(100_000), PLANTS, { near: true }))).toMatchObject({
       verdict: 'valid',
       counts: {},

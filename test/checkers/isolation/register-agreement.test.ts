@@ -2,7 +2,7 @@
  * Compares the register checker with the definitions of isolation levels, on small random histories of simulated
  * databases. Both must always agree.
  */
-// @module-tag long
+// @module-tag guard
 import { describe, expect } from 'vitest'
 import { VERSION_ORDERS } from '../../../checkers/isolation/register-versions.ts'
 import { isSerializable, isSnapshotIsolated } from './brute-force.ts'

@@ -8,7 +8,7 @@ import type { Json, Operation } from '../../../src/history/operation.ts'
 import { type Axiom, satisfies } from './axioms.ts'
 import type { Order } from './brute-force.ts'
 import { registerOperations, registers, t, together } from './transaction-fixture.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 
 const RUNS = Number(process.env['ISOLATION_HISTORIES'] ?? 300)
 
@@ -84,7 +84,7 @@ const histories = drafts.map(all => {
 })
 
 describe('the verdict on registers', () => {
-  it('is that of the axioms, and rules out only models that do not hold', LONG, () => {
+  it('is that of the axioms, and rules out only models that do not hold', GUARD, () => {
     const searched = new Set<string>()
     const valid = new Set<string>()
     fc.assert(
@@ -107,7 +107,7 @@ describe('the verdict on registers', () => {
 
   // Each key has two writers, each with a reader. Readers also read from writers of other keys, so that no order of a
   // key is excluded by itself: only suppositions decide.
-  it('is that of trying all orders, where the search must backtrack', LONG, () => {
+  it('is that of trying all orders, where the search must backtrack', GUARD, () => {
     const VERSIONS = 14
     const sights = fc.array(fc.tuple(upTo(VERSIONS - 1), upTo(VERSIONS - 1)), { minLength: 35, maxLength: 75 })
     const seen = { valid: 0, invalid: 0, unknown: 0 }

@@ -1,6 +1,6 @@
 /** Compares the checker with the definition of a valid log (`log-definition.ts`) on generated histories. */
 import { describe, expect, it } from 'vitest'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { checkLog } from '../history-fixture.ts'
 import { isExplained, LIMITS } from './log-definition.ts'
 import { tinyHistory } from './tiny-histories.ts'
@@ -26,10 +26,10 @@ function expectAgreement(count: number): void {
 }
 
 describe('the definition of a valid log', () => {
-  it('agrees with the checker on 400 histories', LONG, () => expectAgreement(400))
-  it('agrees with the checker on 20 000 histories', { ...NIGHTLY, timeout: 300_000 }, () => expectAgreement(20_000))
+  it('agrees with the checker on 400 histories', GUARD, () => expectAgreement(400))
+  it('agrees with the checker on 20 000 histories', { ...LONG, timeout: 300_000 }, () => expectAgreement(20_000))
 
-  it.each(LIMITS)('needs the limit %s', NIGHTLY, limit => {
+  it.each(LIMITS)('needs the limit %s', LONG, limit => {
     const others = LIMITS.filter(one => one !== limit)
     const isNeededBy = (seed: number) => !isExplained(tinyHistory(seed), others) && isExplained(tinyHistory(seed))
     expect(Array.from({ length: 20_000 }).some((_, seed) => isNeededBy(seed))).toBe(true)

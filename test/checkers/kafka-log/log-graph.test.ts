@@ -11,7 +11,7 @@ import { LogGraph } from '../../../checkers/kafka-log/log-graph.ts'
 import { Scan } from '../../../checkers/kafka-log/scan.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { KeyedRandom } from '../isolation/seeded.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 /**
  * Random transactions that each send up to two records and poll any records of any partitions in any order, mostly
@@ -62,7 +62,7 @@ function randomHistory(random: KeyedRandom, transactions: number): Operation[] {
   return operations
 }
 
-it('an outline says who is in a cycle, and whether clients saw another order', NIGHTLY, () => {
+it('an outline says who is in a cycle, and whether clients saw another order', LONG, () => {
   const seen = new Map<string, number>()
   let shorter = 0
   for (let seed = 1; seed <= 3_000; seed++) {

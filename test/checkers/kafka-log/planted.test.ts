@@ -3,7 +3,7 @@
  * without other findings. The smallest histories do not prove this: here thousands of correct operations surround the
  * anomaly.
  */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import type { Operation } from '../../../src/history/operation.ts'
 import { findingsOf, checkLog, summary } from '../history-fixture.ts'

@@ -6,13 +6,13 @@ import { expect, it } from 'vitest'
 import { NameTable } from '../../../checkers/kafka-log/name-table.ts'
 import { type Move, PollOrder } from '../../../checkers/kafka-log/poll-order.ts'
 import type { Records } from '../../../checkers/kafka-log/polled-records.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 import { KeyedRandom } from '../isolation/seeded.ts'
 
 const KEYS = ['orders-0', 'orders-1']
 const STEPS = [1, 1, 1, 1, 2, 2, 3, 0, -1, 255, 256, 257, 1_000, 2 ** 33]
 
-it('moves are those that a list of all offsets shows', LONG, () => {
+it('moves are those that a list of all offsets shows', GUARD, () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new KeyedRandom(seed)
     const names = new NameTable()

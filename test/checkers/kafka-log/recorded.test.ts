@@ -3,7 +3,7 @@
  * the verdict must be neither valid nor invalid. Values are unique within each partition, as in Jepsen's Kafka
  * workload.
  */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import type { Json } from '../../../src/history/operation.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'
 import { expiringOffset } from '../../../checkers/linearizability/models/expiring-offset.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 import { cutAt, intervalsOf, isLinearizable } from './brute-force.ts'
 import { FAMILIES, smallHistory } from './small-histories.ts'
 import { alone, historyOf, type Step } from './steps.ts'
@@ -50,7 +50,7 @@ describe('a counterexample of the search', () => {
     })
   })
 
-  it('names reads that are sufficient, and each necessary, by the definition of linearizability', LONG, () => {
+  it('names reads that are sufficient, and each necessary, by the definition of linearizability', GUARD, () => {
     let named = 0
     for (const family of FAMILIES) {
       const { model } = family

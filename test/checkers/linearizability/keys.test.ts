@@ -10,7 +10,7 @@ import { casRegister } from '../../../checkers/linearizability/models/cas-regist
 import { register } from '../../../checkers/linearizability/models/register.ts'
 import { FAMILIES, smallHistory } from './small-histories.ts'
 import { alone, historyOf, type Step } from './steps.ts'
-import { itScaled, LONG } from '../../long.ts'
+import { GUARD, itScaled } from '../../long.ts'
 
 const KEYS = 12
 const HISTORIES = 30
@@ -84,7 +84,7 @@ describe('keys are checked apart', () => {
   }
 })
 
-it('a hard key hides nothing that the others show', LONG, () => {
+it('a hard key hides nothing that the others show', GUARD, () => {
   // 40 compare-and-set operations of unknown outcome, and more reads than they can explain.
   const open = Array.from({ length: 40 }, (_, at): Step => [at + 1, 'invoke', 'cas', [at % 8, (at + 1 + (at % 7)) % 8]])
   const reads = Array.from({ length: 120 }, (_, at) => alone(0, 'read', null, (at * 3) % 8)).flat()

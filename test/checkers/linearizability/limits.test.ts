@@ -15,7 +15,7 @@ import { TrialError } from '../../../src/base/trial-error.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { STRICT } from '../history-fixture.ts'
 import { alone, historyOf, type Step } from './steps.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const model = MODELS['cas-register']!
 const register = MODELS['register']!
@@ -169,7 +169,7 @@ describe('hostile input', () => {
     }
   })
 
-  it('a million processes, each with one operation and all at once', NIGHTLY, () => {
+  it('a million processes, each with one operation and all at once', LONG, () => {
     function* crowd(): Generator<Operation> {
       const count = 1_000_000
       let index = 0

@@ -7,7 +7,7 @@ import { casRegister } from '../../../checkers/linearizability/models/cas-regist
 import { counter } from '../../../checkers/linearizability/models/counter.ts'
 import { register } from '../../../checkers/linearizability/models/register.ts'
 import type { Json } from '../../../src/history/operation.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 import { firstImpossible, intervalsOf, isLinearizable } from './brute-force.ts'
 import { alone, historyOf, type Step } from './steps.ts'
 
@@ -130,7 +130,7 @@ describe('timed-out additions', () => {
     expect([verdictAfter(total(amounts) + 2), verdictAfter(501)]).toEqual(['invalid', 'invalid'])
   })
 
-  it.each([1, 100_003])('give the verdict of the search over all subsets, in multiples of %i', LONG, unit => {
+  it.each([1, 100_003])('give the verdict of the search over all subsets, in multiples of %i', GUARD, unit => {
     const verdicts = new Set<string>()
     for (let seed = 0; seed < 200; seed++) {
       const random = new Random(seed)

@@ -2,7 +2,7 @@
  * Tests that every engine finds a single wrong result in a large correct history at its place, and accepts the correct
  * history.
  */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import {
   appendLog,

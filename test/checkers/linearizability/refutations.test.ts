@@ -4,7 +4,7 @@ import { HARD_SHAPES, hardHistory, type Shape } from '../../../bench/checkers/ha
 import { HISTORY_KINDS, type HistoryKind, optionsOf } from '../../../bench/checkers/history-kinds.ts'
 import { Random } from '../../../bench/checkers/simulated-clients.ts'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'
-import { itScaled, LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, itScaled, LONG } from '../../long.ts'
 import { cutAt, intervalsOf, isLinearizable } from './brute-force.ts'
 import { forcedRefutations } from './forced-refutations.ts'
 import { FAMILIES, smallHistory } from './small-histories.ts'
@@ -62,7 +62,7 @@ describe('forced refutations', () => {
     ['set', 'element'],
     ['queue', 'element'],
     ['stack', 'element'],
-  ] as const)('find the wrong result in a large history: %s, by %s', LONG, (kind, by) => {
+  ] as const)('find the wrong result in a large history: %s, by %s', GUARD, (kind, by) => {
     const history = hardHistory({ kind, seed: 1, operations: 500, clients: 3, keys: 1, wrongAt: 0.8 })
     expect(forcedRefutations(history, optionsOf(kind), 5).map(one => one.by)).toContain(by)
   })
@@ -77,7 +77,7 @@ describe('the search', () => {
     })
   })
 
-  it('decides all but four of the wide and the crashed histories of the benchmark', NIGHTLY, () => {
+  it('decides all but four of the wide and the crashed histories of the benchmark', LONG, () => {
     const undecided: string[] = []
     for (const [name, shape] of HARD_SHAPES) {
       if (name.includes('-long-')) continue

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { checkHistory, type CheckHistoryOptions, type Json, type HistoryEvent } from '../../../src/index.ts'
 import { emptyFolder, removeFolders, trial } from '../../cli/run-cli.ts'
-import { oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -84,7 +84,7 @@ const CASES: readonly (readonly [verdict: string, flags: string, CheckHistoryOpt
   ['invalid', '--checkers bank --total 9', { checkers: ['bank'], total: 9n }, call(0, 'read', null, { a: 5, b: 5 })],
 ]
 
-oneIn(5).each(CASES)('is %s, as is trial check %s', async (verdict, flags, options, history) => {
+it.each(CASES)('is %s, as is trial check %s', LONG, async (verdict, flags, options, history) => {
   const cwd = emptyFolder()
   writeFileSync(join(cwd, 'history.jsonl'), history.map(one => `${JSON.stringify(one)}\n`).join(''))
   const command = JSON.parse(

@@ -1,5 +1,5 @@
 /** Tests that a recorded history which could not have failed is unknown, for each checker and model with reads. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-checker.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'

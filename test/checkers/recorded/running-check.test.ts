@@ -13,7 +13,7 @@ import { findChecker } from '../../../checkers/index.ts'
 import { beginCheck } from '../../../checkers/recorded/running-check.ts'
 import type { SelectedChecker } from '../../../checkers/recorded/select-checkers.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 import { generateHistory } from '../kafka-log/generated-history.ts'
 
 const CONTEXT: CheckContext = {
@@ -139,7 +139,7 @@ describe('a set whose values may be tuples', () => {
   })
 })
 
-it('a Kafka log gets the same findings', LONG, () => {
+it('a Kafka log gets the same findings', GUARD, () => {
   const { operations: history } = generateHistory(3, 2_000)
   const bent = history.map((one, at): Operation =>
     one.f === 'poll' && one.type === 'ok' && at % 7 === 0 ? { ...one, value: [['poll', {}]] } : one,

@@ -25,7 +25,7 @@ import type {
   DescribeTransactionsResponse,
   InitProducerIdResponse,
 } from '../../../src/kafka/protocol/generated/types.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]
 const RECORDED = recorded('kafka-4.3.1.json.gz')
@@ -40,16 +40,11 @@ async function differencesIn(recording: readonly (readonly [string, Transcript])
   return differences
 }
 
-/** Each commit compares the first conversations of every theme, and the nightly tests compare the others. */
 function itRespondsAs(version: string, themes: readonly { name: string }[], all: typeof RECORDED, least: number): void {
-  describe.each(themes.map(({ name }) => name))(`responds about %s as ${version} did`, theme => {
-    const own = () => all.filter(([seed]) => conversationOf(seed).theme === theme)
-    it('in the first conversations', LONG, async () => {
-      const conversations = own()
-      expect(conversations.length).toBeGreaterThan(least)
-      expect(await differencesIn(conversations.slice(0, least / 4))).toEqual([])
-    })
-    it('in the others', NIGHTLY, async () => expect(await differencesIn(own().slice(least / 4))).toEqual([]))
+  it.each(themes.map(({ name }) => name))(`responds about %s as ${version} did`, LONG, async theme => {
+    const conversations = all.filter(([seed]) => conversationOf(seed).theme === theme)
+    expect(conversations.length).toBeGreaterThan(least)
+    expect(await differencesIn(conversations)).toEqual([])
   })
 }
 
@@ -61,8 +56,9 @@ it('has recorded responses of every API', () => {
   expect(coverage.lines('kraft').filter(line => line.startsWith('not compared'))).toEqual([])
 })
 
-oneIn(10).each(recorded('once-different.json.gz'))(
+it.each(recorded('once-different.json.gz'))(
   'answers %s, which once differed, as Kafka did',
+  LONG,
   async (seed, kafka) => {
     expect(compare(kafka, await simulate(conversationOf(seed))).difference).toBeUndefined()
   },

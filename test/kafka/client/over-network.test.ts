@@ -1,7 +1,7 @@
 /**
  * Tests clients with real brokers over simulated connections: a leader crashes while an idempotent producer is sending.
  */
-import { expect } from 'vitest'
+import { expect, it } from 'vitest'
 import { US_PER_SECOND, msToUs } from '../../../src/base/time.ts'
 import type { Future, Task } from '../../../src/base/task.ts'
 import { startServer } from '../../../src/kafka/broker/start-server.ts'
@@ -16,7 +16,6 @@ import { NEWEST_REVISION } from '../../../src/config/revision.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 import { bytesFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
 import { Simulation } from '../../../src/simulator/kernel/simulation.ts'
-import { oneIn } from '../../long.ts'
 
 const servers: ServerSpec[] = [1, 2, 3].map(nodeId => ({
   nodeId,
@@ -156,7 +155,7 @@ function simulate(rootKey: number, breakProbability: number): { results: SendRes
 
 const numbers = (parity: number): string[] => Array.from({ length: RECORDS / 2 }, (_, i) => `${2 * i + parity}`)
 
-oneIn(2).each([1, 2])('survives the crash of a leader without loss, duplicate or reorder (root key %i)', rootKey => {
+it.each([1, 2])('survives the crash of a leader without loss, duplicate or reorder (root key %i)', rootKey => {
   const { results, read } = simulate(rootKey, 0.01)
   expect(results.filter(result => !result.ok)).toEqual([])
   expect(read).toEqual([numbers(0), numbers(1)])

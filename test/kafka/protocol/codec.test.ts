@@ -7,7 +7,7 @@ import { MESSAGE_TABLES } from '../../../src/kafka/protocol/generated/tables.ts'
 import { murmur2 } from '../../../src/kafka/protocol/murmur2.ts'
 import { type FieldTable, type MessageTable, within } from '../../../src/kafka/protocol/schema.ts'
 import { uuidFromBytes, uuidToBytes, ZERO_UUID } from '../../../src/kafka/protocol/uuid.ts'
-import { LONG, variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const INTEGERS: Record<string, [number, number]> = {
   int8: [-128, 127],
@@ -54,7 +54,8 @@ function arbitraryMessage(table: MessageTable, version: number): Arbitrary<objec
 }
 
 describe('message codec', () => {
-  variants.each([1, 4])('decodes what it encoded, for every message and version (%i of each)', numRuns => {
+  it('decodes what it encoded, for every message and version', LONG, () => {
+    const numRuns = 4
     let checked = 0
     for (const table of MESSAGE_TABLES) {
       for (let version = table.versions[0]!; version <= table.versions[1]!; version++) {

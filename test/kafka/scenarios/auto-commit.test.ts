@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import type { DefectId } from '../../../src/catalogue/defects.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
 
 const COUNT = 40
@@ -75,7 +75,7 @@ it.each(['classic', 'consumer'] as const)(
   },
 )
 
-oneIn(2).each(['classic', 'consumer'] as const)('under KAFKA-18641 it is lost (%s)', protocol => {
+it.each(['classic', 'consumer'] as const)('under KAFKA-18641 it is lost (%s)', protocol => {
   const found = processed(protocol, ['KAFKA-18641'])
   expect(all.filter(each => !found.includes(each))).toEqual([15, 16, 17, 18, 19])
 })

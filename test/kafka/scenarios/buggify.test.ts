@@ -6,7 +6,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { INTERMITTENT_SITE_IDS, isIntermittentSite } from '../../../src/config/intermittent-sites.ts'
 import { describeChoice } from '../../../src/plan/shrink/describe-choice.ts'
 import { findWorkload } from '../../../workloads/index.ts'
@@ -30,7 +30,7 @@ const PERMANENT = BUGGIFY_SITES.map(({ id }) => id as BuggifySite).filter(id => 
 describe('a forced choice', () => {
   const plain = runPlan(QUIET, produceConsume, {})
 
-  oneIn(4, NIGHTLY).each(PERMANENT.filter(id => !ELSEWHERE.includes(id)))('%s', site => {
+  it.each(PERMANENT.filter(id => !ELSEWHERE.includes(id)))('%s', site => {
     const isOfScheduler = site === 'stalled-threads'
     const result = runPlan({ ...(isOfScheduler ? INTERLEAVED : QUIET), buggify: [site] }, produceConsume, {})
     expect([result.verdict, result.drained]).toEqual(['valid', true])

@@ -3,13 +3,13 @@
  * faults. Instances and brokers crash, restart and pause, also for longer than every timeout. In the end, the output
  * must hold each input exactly once.
  */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { below, draw32 } from '../../../src/base/random.ts'
 import type { Task } from '../../../src/base/task.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
 import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const PARTITIONS = 4
 const INSTANCES = ['client-2', 'client-3', 'client-4']
@@ -172,11 +172,11 @@ class CopyStorm {
 
 const SEEDS = (process.env['STORM_SEEDS'] ?? '3').split(',').map(Number)
 
-oneIn(3, NIGHTLY).describe.each([
+describe.each([
   { name: 'classic', config: {}, version: 2 },
   { name: 'classic, cooperative, TV1', config: { partitionAssignmentStrategy: ['cooperative-sticky'] }, version: 1 },
   { name: 'KIP-848', config: { groupProtocol: 'consumer' }, version: 2 },
-] as const)('$name', ({ config, version }) => {
+] as const)('$name', LONG, ({ config, version }) => {
   test.each(SEEDS)('seed %d', LONG, seed => {
     const storm = new CopyStorm(seed, config, version)
     const { found, wanted } = storm.run()

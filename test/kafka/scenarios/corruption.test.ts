@@ -12,7 +12,7 @@ import { runPlan } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { SKIPPED } from '../../nemesis/skip-reasons.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const MS = 1_000
 const CONSUMER = 'corrupt-batch-refused-by-consumer'
@@ -59,7 +59,7 @@ const held = (pick: number): FaultAction => ({
 })
 
 describe('a bit that flips under the cover of the CRC', () => {
-  oneIn(5).each([0, 2, 4, 8, 10])(
+  it.each([0, 2, 4, 8, 10])(
     'stops the consumer until the disk is replaced, and no wrong record is read (pick %i)',
     pick => {
       const result = run([[1_500, flip(true, pick)]])
@@ -93,7 +93,7 @@ describe('beyond the cover of the CRC', () => {
     expect(run([[1_500, flip(false, 2)]], { beyondBudget: true }).verdict).toBe('invalid')
   })
 
-  it('a batch in the wrong place is served at its own offsets', NIGHTLY, () => {
+  it('a batch in the wrong place is served at its own offsets', () => {
     const verdicts = [0, 2, 6, 8].map(pick => run([[1_500, misdirect(pick)]], { beyondBudget: true }).verdict)
     expect(verdicts).toEqual(['invalid', 'invalid', 'invalid', 'invalid'])
   })
@@ -119,12 +119,9 @@ describe('a log file that cannot be read', () => {
 })
 
 describe('a disk', () => {
-  oneIn(2).each(['disk-full', 'fsync-error'] as const)(
-    'with %s costs the broker its process, and it comes back',
-    kind => {
-      const result = run([[1_500, { kind, target: LEADER, durationUs: 2_000 * MS }]])
-      expect([result.verdict, result.drained]).toEqual(['valid', true])
-      expect(result.marks['unclean-broker-restart']).toBe(1)
-    },
-  )
+  it.each(['disk-full', 'fsync-error'] as const)('with %s costs the broker its process, and it comes back', kind => {
+    const result = run([[1_500, { kind, target: LEADER, durationUs: 2_000 * MS }]])
+    expect([result.verdict, result.drained]).toEqual(['valid', true])
+    expect(result.marks['unclean-broker-restart']).toBe(1)
+  })
 })

@@ -3,7 +3,7 @@
  * invariants. The plan must be invalid with the defect and valid without it. It is stored completely, so changes to the
  * generation of plans do not affect it.
  */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { type DefectId, historicalDefects } from '../../../src/catalogue/defects.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { expectationOf } from '../../../src/cli/commands/corpus.ts'
@@ -12,7 +12,7 @@ import { sizeOf } from '../../../src/trial/plan-size.ts'
 import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 const SCENARIOS = [
   { defect: 'KAFKA-7128', file: 'kafka-7128-isr-below-epoch-start', sees: 'unseen' },
@@ -38,7 +38,7 @@ function seenByClients(plan: Plan): Promise<TrialResult> {
   return runAttributed(plan, produceConsume, { checkers: ['black-box'] })
 }
 
-oneIn(4, NIGHTLY).describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
+describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
   const { plan } = fileOf(file)
 
   test('is what the plan is about, and nothing in it is random', () => {
@@ -46,7 +46,7 @@ oneIn(4, NIGHTLY).describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) =
     expect([plan.latency.kind, plan.fsync.kind, plan.choices.mode]).toEqual(['constant', 'constant', 'explicit'])
   })
 
-  test(`shows clients ${sees}`, async () => {
+  test(`shows clients ${sees}`, GUARD, async () => {
     const result = await seenByClients(plan)
     expect([result.verdict, result.skippedFaults]).toEqual(['invalid', []])
     expect(expectationOf(result).anomalies).toContain(sees)

@@ -3,14 +3,14 @@
  * partitions, and take over those of crashed members. An application that copies exactly once still does so when one of
  * its instances crashes or hangs.
  */
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { TopicPartition } from '../../../src/base/names/partition-name.ts'
 import type { Task } from '../../../src/base/task.ts'
 import { nameOf } from '../../../src/kafka/client/topic-partition.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
 import type { ServerConfig } from '../../../src/config/cluster.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const SERVER: Partial<ServerConfig> = {
   groupInitialRebalanceDelayMs: 200,
@@ -46,7 +46,7 @@ function until(cluster: SmallCluster, what: string, isTrue: () => boolean, secon
   if (!isTrue()) throw new Error(`not within ${seconds} s: ${what}`)
 }
 
-oneIn(3).describe.each<[string, Partial<ConsumerConfig>]>([
+describe.each<[string, Partial<ConsumerConfig>]>([
   ['classic, eager', { groupProtocol: 'classic' }],
   ['classic, cooperative', { groupProtocol: 'classic', partitionAssignmentStrategy: ['cooperative-sticky'] }],
   ['KIP-848', { groupProtocol: 'consumer' }],

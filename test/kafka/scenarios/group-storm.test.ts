@@ -3,12 +3,12 @@
  * records arrive. In the end the group must be stable, each partition must have exactly one owner, and all offsets must
  * be committed. White-box monitors check the whole run.
  */
-import { expect } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
 import { draw32, below } from '../../../src/base/random.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { NIGHTLY, oneIn, variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const SERVER = {
   offsetsTopicNumPartitions: 2,
@@ -144,7 +144,7 @@ class Storm {
 
 const SEEDS = (process.env['STORM_SEEDS'] ?? '3,18').split(',').map(Number)
 
-oneIn(5, NIGHTLY).describe.each([
+describe.each([
   { name: 'classic, range', config: { partitionAssignmentStrategy: ['range'] }, isStatic: false },
   { name: 'classic, cooperative', config: { partitionAssignmentStrategy: ['cooperative-sticky'] }, isStatic: false },
   { name: 'classic, static members', config: { partitionAssignmentStrategy: ['range'] }, isStatic: true },
@@ -154,8 +154,8 @@ oneIn(5, NIGHTLY).describe.each([
     config: { groupProtocol: 'consumer', groupRemoteAssignor: 'range' },
     isStatic: true,
   },
-] as const)('$name', ({ config, isStatic }) => {
-  variants.each(SEEDS)('seed %d', seed => {
+] as const)('$name', LONG, ({ config, isStatic }) => {
+  it.each(SEEDS)('seed %d', seed => {
     const storm = new Storm(seed, config, isStatic)
     for (const host of MEMBERS) storm.member(host)
     for (let round = 0; round < 6; round++) {

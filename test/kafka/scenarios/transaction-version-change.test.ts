@@ -3,12 +3,12 @@
  * the new version when it opens a new connection, and uses it from the next transaction on. Committed records must not
  * be lost, duplicated or only partly visible.
  */
-import { expect } from 'vitest'
+import { expect, it } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import { CONTROLLER_PORT } from '../../../src/config/cluster.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { RpcClient } from '../../../src/kafka/rpc/rpc-client.ts'
-import { variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 
 const TRANSACTIONS = 45
@@ -37,10 +37,10 @@ function* setLevel(clients: Clients, level: number): Task<void> {
   }, Boolean)
 }
 
-variants.each([
+it.each([
   [1, 2],
   [2, 1],
-] as const)('from %i to %i', (before, after) => {
+] as const)('from %i to %i', LONG, (before, after) => {
   const cluster = new SmallCluster({
     server: {
       transactionVersion: before,

@@ -2,14 +2,14 @@
  * Tests transactions in a whole cluster, request by request: atomic across partitions, fencing, timeouts, and
  * completion by another coordinator.
  */
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, describe, expect, test } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import type { ServerConfig } from '../../../src/config/cluster.ts'
 import { SmallCluster } from './small-cluster.ts'
 import type { Clients } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'
 import type { Producer } from './transaction-client.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const SERVER: Partial<ServerConfig> = {
   transactionStateLogNumPartitions: 2,
@@ -55,7 +55,7 @@ afterEach(() => {
   expect(cluster.violations(true)).toEqual([])
 })
 
-oneIn(2).describe.each([1, 2] as const)('transactions of version %i', version => {
+describe.each([1, 2] as const)('transactions of version %i', version => {
   test('commit or abort in all their partitions', () => {
     clusterWith(version)
     const [ended, values, states] = cluster.client(function* (clients) {

@@ -6,7 +6,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { probe } from '../../../workloads/probe/probe.ts'
 import { clusterOf, placedTopic, serversIn, trialsOf } from '../../campaign/subjects/cluster-config/described.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const NODE = { ...clusterOf(serversIn(1, ['broker', 'controller'], [null]), {}), topics: [placedTopic('a', [[1]])] }
 const FAILS_AT_US = 42_000_000
@@ -30,7 +30,7 @@ async function run(
   return { lost: records.outcome === 'lost' ? records.lost : 0, history: result.digests.history }
 }
 
-oneIn(3).each([
+it.each([
   [{}, {}, 9],
   [{ 'flush.messages': '1' }, {}, 0],
   [{ 'flush.messages': '4' }, {}, 1],

@@ -4,7 +4,6 @@ import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type { IncrementalAlterConfigsResponse } from '../../../src/kafka/protocol/generated/types.ts'
 import { createTopic } from './clients.ts'
 import { runSession, type Session } from './served-session.ts'
-import { oneIn } from '../../long.ts'
 
 const BROKER = 4
 
@@ -20,7 +19,7 @@ function setOnBroker(session: Session, broker: string, name: string, value: stri
   admin.close()
 }
 
-oneIn(2).each([
+it.each([
   ['all brokers', ''],
   ['one broker', '2'],
 ])('a topic counts as compacted when this is the default of %s', async (_, broker) => {

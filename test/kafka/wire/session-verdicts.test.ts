@@ -9,7 +9,7 @@ import { sizeOf } from '../../../src/trial/plan-size.ts'
 import { served } from '../../../workloads/served.ts'
 import { createTopic, fetch, produce, sendBatch, TransactionalProducer } from './clients.ts'
 import { runSession, type Session } from './served-session.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 /** The same from the history alone, as `trial check` checks it. */
 function checkedAgain({ history }: TrialResult): string {
@@ -75,7 +75,7 @@ describe('a session without faults', () => {
     expect(result.verdict).toBe('valid')
   })
 
-  it('is unknown without any client', LONG, async () => {
+  it('is unknown without any client', GUARD, async () => {
     const result = await runSession({}, session => session.pass(1_000_000))
     expect(found(result)).toEqual([])
     expect(result.verdict).toBe('unknown')
@@ -129,7 +129,7 @@ describe('an acknowledged record that is lost', () => {
     })
   })
 
-  it('is bad with acks=all when a defect loses it', LONG, async () => {
+  it('is bad with acks=all when a defect loses it', GUARD, async () => {
     const result = await runSession({ defects: ['KIP-101'] }, session => {
       createTopic(session, 'orders')
       const [leader, next, last] = session.trial.view.replicasOf('orders', 0)

@@ -12,7 +12,7 @@ import { CHAINS } from '../../../src/plan/scenarios/zookeeper/zookeeper.ts'
 import { runPlan, runServed } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { served } from '../../../workloads/served.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const OPTIONS: GenerateOptions = { ...DEFAULT_GENERATE_OPTIONS, metadata: 'zookeeper' }
 
@@ -49,7 +49,7 @@ const SIGNS: Readonly<Record<string, string | object>> = {
 const has = (event: Observation, fields: object): boolean =>
   Object.entries(fields).every(([name, value]) => (event as Record<string, unknown>)[name] === value)
 
-it('every chain shows its sign in one of its first plans', NIGHTLY, () => {
+it('every chain shows its sign in one of its first plans', () => {
   const missing = new Set(CHAINS.map(({ words }) => words))
   for (let n = 0; n < 2_000 && missing.size > 0; n++) {
     const plan = generatePlan(`p${n}`, OPTIONS, produceConsume)

@@ -3,12 +3,12 @@
  * of the committed log prefix, and clients that retry reach the same result as without the crash. Tests a crash at
  * every operation, not at random operations.
  */
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { loadState } from '../../../../src/kafka/coordinator/load-state.ts'
 import { GroupState } from '../../../../src/kafka/coordinator/group/group-state.ts'
 import { GROUP_TOPIC } from '../../../../src/kafka/coordinator/internal-topics.ts'
 import { Coordinator, form, joinNew, settled } from './group-fixture.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 type Step = (coordinator: Coordinator) => void
 
@@ -121,8 +121,8 @@ test(
 const BOUNDARIES = ['before append', 'before commit', 'before answer'] as const
 
 /** The next coordinator must have the committed prefix, and a client that retries must get the same final offsets. */
-function expectRecovery(boundary: (typeof BOUNDARIES)[number], isKilled: (operation: number) => boolean): void {
-  const kills = [...scenario().keys()].filter(isKilled)
+function expectRecovery(boundary: (typeof BOUNDARIES)[number]): void {
+  const kills = [...scenario().keys()]
   let unchanged = 0
   /**
    * Final offsets that clients fetch when the coordinator crashes during operation `kill` and the client repeats it.
@@ -158,13 +158,7 @@ function expectRecovery(boundary: (typeof BOUNDARIES)[number], isKilled: (operat
   expect(unchanged).toBeGreaterThan(0.75 * kills.length)
 }
 
-// A round has ten operations, so every third one covers all their kinds.
-describe.each(BOUNDARIES)('a coordinator that is killed %s', boundary => {
-  const third = BOUNDARIES.indexOf(boundary)
-  const options = third === 1 ? LONG : NIGHTLY
-  test('recovers at every third operation', options, () => expectRecovery(boundary, i => i % 3 === third))
-  test('recovers at the other operations', NIGHTLY, () => expectRecovery(boundary, i => i % 3 !== third))
-})
+test.each(BOUNDARIES)('a coordinator that is killed %s recovers at each operation', LONG, expectRecovery)
 
 test('a group that was forming is formed again, however often its coordinator dies', () => {
   const coordinator = new Coordinator()

@@ -18,7 +18,7 @@ import { metadataRecord } from '../../../../src/kafka/protocol/metadata-records.
 import { uuidFromDraws } from '../../../../src/kafka/protocol/uuid.ts'
 import { FakeEnv } from '../../client/fake-env.ts'
 import { MemoryStateLogs } from '../memory-state-logs.ts'
-import { LONG, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const TOPIC_ID = uuidFromDraws(1, 1, 1, 1)
 const PARTITIONS = [0, 1, 2]
@@ -171,9 +171,10 @@ test('replays of the log and of its committed prefix give their states after eac
   expect(bench.state.partitions.size).toBeGreaterThan(3)
 })
 
-variants.each(['before append', 'before commit', 'before answer'] as const)(
+test.each(['before append', 'before commit', 'before answer'] as const)(
   'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again finds the ' +
     'same states in the end',
+  LONG,
   boundary => {
     let lost = 0
     /** Final state that leaders read when the coordinator crashes during operation `kill` and the leader repeats it. */

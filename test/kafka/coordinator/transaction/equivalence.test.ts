@@ -5,13 +5,12 @@
  * a crash at every request, not at random requests.
  */
 // @module-tag long
-import { describe, expect } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { ProducerIdAndEpoch } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts'
 import type { TransactionFields } from '../../../../src/kafka/coordinator/transaction/transaction-metadata.ts'
 import { errorName } from '../../../../src/kafka/protocol/errors.ts'
 import { CoordinatorFixture, PARTITION } from './coordinator-fixture.ts'
 import type { Pending } from './coordinator-fixture.ts'
-import { NIGHTLY, oneIn } from '../../../long.ts'
 
 const BOUNDARIES = ['before append', 'before commit', 'before answer'] as const
 type Boundary = (typeof BOUNDARIES)[number]
@@ -101,7 +100,7 @@ function outcomes(
 describe.each([1, 2] as const)('version %i', version => {
   const undisturbed = outcomes(version)
 
-  oneIn(3, NIGHTLY).each(BOUNDARIES)('killed %s', boundary => {
+  it.each(BOUNDARIES)('killed %s', boundary => {
     expect(undisturbed.requests).toBeGreaterThan(2 * TRANSACTIONS)
     for (let kill = 0; kill < undisturbed.requests; kill++) {
       expect(outcomes(version, kill, boundary).outcomes, `request ${kill}`).toEqual(undisturbed.outcomes)

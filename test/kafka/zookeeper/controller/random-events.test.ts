@@ -1,15 +1,15 @@
 /** Random failures, reassignments and deletions: no assertion of the controller fails, and it finishes all its work. */
-import { expect } from 'vitest'
+import { expect, it } from 'vitest'
 import { mixString } from '../../../../src/base/random.ts'
 import { deleteTopicPath, topicPath } from '../../../../src/kafka/zookeeper/metadata/paths.ts'
-import { variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { create } from '../ensemble/ensemble.ts'
 import { Controllers, hostOf, TOPIC } from './controllers.ts'
 
 const BROKERS = [1, 2, 3, 4]
 const SEEDS = Array.from({ length: 12 }, (_, seed) => seed)
 
-variants.each(SEEDS)('the controller settles after random events (seed %i)', seed => {
+it.each(SEEDS)('the controller settles after random events (seed %i)', LONG, seed => {
   let draws = 0
   const below = (limit: number): number => (mixString(seed, `draw ${draws++}`) >>> 8) % limit
   const someBrokers = (): number[] => [...new Set([0, 1, 2].map(() => BROKERS[below(4)]!))]

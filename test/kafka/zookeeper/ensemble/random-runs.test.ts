@@ -1,7 +1,7 @@
 /** ZooKeeper by itself under random operations and faults. `ZOOKEEPER_SEEDS=1000` runs more seeds. */
 import { describe, expect, it } from 'vitest'
 import { bytesFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
-import { LONG, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { divergedServers } from './ensemble.ts'
 import { randomRun } from './random-run.ts'
 
@@ -42,7 +42,7 @@ describe.each([
   ['zab-without-stored-epoch', 'not-linearizable'],
   ['lost-watch', 'lost-watch'],
 ] as const)('the mutation %s', (defect, anomaly) => {
-  variants.each([10_000, 20_000, 30_000, 40_000, 50_000])('is caught by the sessions from base seed %i', base => {
+  it.each([10_000, 20_000, 30_000, 40_000, 50_000])('is caught by the sessions from base seed %i', LONG, base => {
     const seeds = Array.from({ length: MAX_RUNS }, (_, at) => base + at)
     const first = seeds.find(seed => randomRun(seed, { defects: new Set([defect]) }).anomalies.includes(anomaly))
     expect(first).toBeDefined()

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SimulationOptions } from '../../../../src/simulator/kernel/options.ts'
 import { ZkKey } from '../../../../src/kafka/protocol/zookeeper/keys.ts'
-import { oneIn } from '../../../long.ts'
 import { create, divergedServers, Ensemble, read, setData, type TestClient } from './ensemble.ts'
 
 /** In a fresh ensemble the highest id leads. */
@@ -49,7 +48,7 @@ function leaveTail(ensemble: Ensemble, { session }: TestClient): () => void {
 }
 
 describe('a follower that returns', () => {
-  oneIn(2).each([
+  it.each([
     ['DIFF', 'from the recent commits', 0, 5],
     ['DIFF', 'from the log', 300, 12],
     ['SNAP', 'when the log is larger than a third of a snapshot', 0, 15],

@@ -3,11 +3,11 @@
 import { expect, it } from 'vitest'
 import { Coverage } from '../../../../src/trial/coverage/coverage.ts'
 import { drawnPlans } from '../../fixture.ts'
-import { LONG, NIGHTLY, oneIn } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const WORDS = 'a coordinator that stays away'
 
-oneIn(3, NIGHTLY).each([
+it.each([
   ['rebalance', '__consumer_offsets'],
   ['transactions', '__transaction_state'],
   ['share-queue', '__share_group_state'],

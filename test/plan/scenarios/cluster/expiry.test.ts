@@ -7,7 +7,7 @@ import { readPlanFile } from '../../../../src/stored/plans/plan-file.ts'
 import { expiryOf } from '../../../../src/backend/plan-guarantees.ts'
 import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
-import { LONG, NIGHTLY, oneIn } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const CALM: Partial<GenerateOptions> = { profile: 'acks-all-min-2', families: [], chaosMs: 3_000 }
 
@@ -22,12 +22,12 @@ function* plansWith(name: string, word: string, options = CALM): Generator<Plan>
 const run = (plan: Plan) => runAttributed(plan, findWorkload(plan.workload)!, { checkers: ['black-box'] })
 
 describe('plans with expiry', () => {
-  oneIn(4, NIGHTLY).each([
+  it.each([
     ['offsets', 'offsets expire', 'offsets-expired'],
     ['bank', 'transactional ids expire', 'transactional-id-expired'],
     ['idempotent', 'producer ids expire', 'producer-expired'],
     ['bank', 'internal topics compacted', 'transaction-log-compacted'],
-  ])('%s: %s, and the trial is valid', async (name, word, mark) => {
+  ])('%s: %s, and the trial is valid', LONG, async (name, word, mark) => {
     const [plan] = plansWith(name, word)
     const { verdict, marks } = await run(plan!)
     expect([verdict, marks[mark]]).toEqual(['valid', expect.any(Number)])
@@ -40,14 +40,10 @@ describe('plans with expiry', () => {
     expect(failing.filter(plan => Object.keys(expiryOf(plan)).length > 0)).toEqual([])
   })
 
-  it.each(['kafka-9144-marker-is-no-activity', 'kafka-5829-no-snapshot-left'])(
-    'show clients %s',
-    NIGHTLY,
-    async name => {
-      const { plan } = readPlanFile(`test/corpus/${name}.trial.json`)
-      const { findings } = await run(plan)
-      expect(findings.find(({ status }) => status === 'bad')?.anomaly).toBe('forgotten-producer')
-      expect((await run({ ...plan, defects: [] })).verdict).toBe('valid')
-    },
-  )
+  it.each(['kafka-9144-marker-is-no-activity', 'kafka-5829-no-snapshot-left'])('show clients %s', LONG, async name => {
+    const { plan } = readPlanFile(`test/corpus/${name}.trial.json`)
+    const { findings } = await run(plan)
+    expect(findings.find(({ status }) => status === 'bad')?.anomaly).toBe('forgotten-producer')
+    expect((await run({ ...plan, defects: [] })).verdict).toBe('valid')
+  })
 })

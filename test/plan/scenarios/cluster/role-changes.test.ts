@@ -6,7 +6,6 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn } from '../../fixture.ts'
-import { NIGHTLY, oneIn, variants } from '../../../long.ts'
 
 const endOf = ({ faults }: Plan) => faults.find(({ isMoment }) => isMoment === true)
 
@@ -50,7 +49,7 @@ describe('a prelude', () => {
     expect(new Set(preludes({ chaosMs: 2_000 }).map(({ timing }) => timing.chaosUs))).toEqual(new Set([2_000_000]))
   })
 
-  variants.each([
+  it.each([
     ['leader', 'produce-consume'],
     ['coordinator', 'transactions'],
     ['controller', 'produce-consume'],
@@ -59,7 +58,7 @@ describe('a prelude', () => {
     expect(some(plans, plan => `late-answer-after-${role}-returned` in run(plan).marks)).toBe(true)
   })
 
-  oneIn(5, NIGHTLY).each([
+  it.each([
     ['a late request to shut down', 'KIP-380'],
     ['a quick succession of leaders', 'KIP-320'],
     ['a quick succession of controllers', 'KAFKA-12619'],

@@ -5,7 +5,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn, drawnPlans } from '../../fixture.ts'
-import { LONG, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const MAX_PLANS = 1_000
 const MAX_TRIALS = 20
@@ -19,7 +19,7 @@ function* plansWith(workload: string, pattern: RegExp): Generator<Plan> {
   }
 }
 
-variants.each<[DefectId, string, RegExp, string]>([
+it.each<[DefectId, string, RegExp, string]>([
   ['Redpanda-5090', 'produce-consume', /end offset watched/, 'offset-regression'],
   ['KAFKA-7747', 'produce-consume', /sleeps through/, 'missed-truncation'],
   ['KAFKA-18641', 'rebalance', /dies in its work.*"enableAutoCommit":true/, 'missing-output'],
@@ -27,7 +27,7 @@ variants.each<[DefectId, string, RegExp, string]>([
   ['KAFKA-10284', 'outbox', /restarts before.*"classic".*groupInstanceId/, 'fenced-living-member'],
   ['KAFKA-19242', 'rebalance', /under load.*commitsEach/, 'missing-output'],
   ['KAFKA-19954', 'share-queue', /after an acknowledgement/, 'redelivered-record'],
-])('%s in %s', (defect, workload, pattern, anomaly) => {
+])('%s in %s', LONG, (defect, workload, pattern, anomaly) => {
   const shows = (plan: Plan): boolean =>
     runPlan(plan, findWorkload(workload)!, { checkers: ['black-box'] }).findings.some(
       finding => finding.anomaly === anomaly && finding.status === 'bad',

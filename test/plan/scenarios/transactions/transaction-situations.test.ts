@@ -7,7 +7,7 @@ import { runAttributed } from '../../../../src/trial/attribution/attribute-findi
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn } from '../../fixture.ts'
-import { NIGHTLY, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const TV1 = { workload: 'bank', profile: 'transactions-tv1' } as const
 const TV2 = { workload: 'bank', profile: 'transactions-tv2' } as const
@@ -24,14 +24,14 @@ function* plansWith(word: string, options: Partial<GenerateOptions>): Generator<
   }
 }
 
-variants.each<[string, DefectId, string, Partial<GenerateOptions>]>([
+it.each<[string, DefectId, string, Partial<GenerateOptions>]>([
   ['a producer beyond its timeout', 'KAFKA-6119', 'producer-goes-on-after-timeout', TV1],
   ['a zombie producer', 'KAFKA-9600', 'zombie-goes-on-during-takeover', TV1],
   ['a request after its transaction', 'KAFKA-14402', 'batch-after-end-of-transaction', TV1],
   ['a producer whose epochs run out', 'KAFKA-18660', 'new-producer-id-resumed-after-failover', TV2],
   ['a group coordinator that lags behind markers', 'KAFKA-17507', 'transaction-abort', COPY],
   ['slow completion of transactions', 'KAFKA-10080', 'stalled-at-markers-counted', TV2],
-])('%s shows %s to clients, and reaches %s without it', async (word, defect, mark, options) => {
+])('%s shows %s to clients, and reaches %s without it', LONG, async (word, defect, mark, options) => {
   const workload = findWorkload(options.workload!)!
   let shown = false
   for (const plan of plansWith(word, options)) {
@@ -44,7 +44,7 @@ variants.each<[string, DefectId, string, Partial<GenerateOptions>]>([
   expect(shown).toBe(true)
 })
 
-it('delivers a held marker', NIGHTLY, () => {
+it('delivers a held marker', LONG, () => {
   const workload = findWorkload('bank')!
   let reached = false
   for (const plan of plansWith('a repeated marker', TV2))
