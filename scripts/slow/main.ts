@@ -129,7 +129,7 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise
     if (env === undefined) {
       // The checks that need something else still get their turn.
       const missing = needs.filter(need => install([need]) === undefined)
-      problems.push(`the installation of ${missing.join(', ')}`)
+      problems.push(`the installation of ${(missing.length === 0 ? needs : missing).join(', ')}`)
       if (missing.length === 0) return
       queue = queue.filter(check => !check.needs.some(need => missing.includes(need)))
       continue

@@ -1,6 +1,6 @@
 /** A reporter of Vitest that sends each file's result to `run-step.ts` as the file ends, and stops at the deadline. */
 import { relative } from 'node:path'
-import type { Reporter, SerializedError, TestModule, Vitest } from 'vitest/node'
+import type { Reporter, TestModule, Vitest } from 'vitest/node'
 import type { Result } from './table.ts'
 
 export interface Message {
@@ -15,6 +15,7 @@ const send = (file: string, result: Result): void => void process.send!({ file, 
 
 export default class Results implements Reporter {
   private readonly running = new Set<string>()
+  private readonly passed = new Set<string>()
   private isCancelled = false
   private vitest!: Vitest
 
@@ -28,24 +29,35 @@ export default class Results implements Reporter {
   }
 
   onTestModuleEnd(file: TestModule): void {
-    // A cancelled file skips its remaining tests, and would count as passed.
-    if (this.isCancelled) return
-    const { cost } = file.meta()
+    const name = file.relativeModuleId
     const state = file.state()
-    if (state === 'pending' || state === 'queued') return
-    this.running.delete(file.relativeModuleId)
-    if (state === 'failed') send(file.relativeModuleId, { hasPassed: false })
-    if (state === 'passed' && cost !== undefined) send(file.relativeModuleId, { hasPassed: true, cost })
+    // A cancelled file skips its remaining tests, and would count as passed.
+    if (this.isCancelled || state === 'pending' || state === 'queued') return
+    this.running.delete(name)
+    const { cost } = file.meta()
+    if (state === 'failed') send(name, { hasPassed: false })
+    if (state === 'passed' && cost !== undefined) {
+      this.passed.add(name)
+      send(name, { hasPassed: true, cost })
+    }
+    this.takeBackPasses()
     if (Date.now() < Number(process.env[DEADLINE])) return
     this.isCancelled = true
     void this.vitest.cancelCurrentRun('keyboard-input')
   }
 
-  /** An error outside its tests takes back the pass of a file, and a file whose worker has died has failed. */
-  onTestRunEnd(_: readonly TestModule[], errors: readonly SerializedError[]): void {
-    if (this.isCancelled) return
-    const paths = errors.map(error => error['VITEST_TEST_PATH']).filter(path => typeof path === 'string')
-    for (const file of new Set([...this.running, ...paths.map(path => relative(this.vitest.config.root, path))]))
-      send(file, { hasPassed: false })
+  onTestRunEnd(): void {
+    this.takeBackPasses()
+    // The workers of these files have died.
+    if (!this.isCancelled) for (const name of this.running) send(name, { hasPassed: false })
+  }
+
+  /** Vitest lets a file pass although it has left an unhandled error. */
+  private takeBackPasses(): void {
+    for (const error of this.vitest.state.getUnhandledErrors()) {
+      const path = (error as { VITEST_TEST_PATH?: string }).VITEST_TEST_PATH
+      const name = path === undefined ? '' : relative(this.vitest.config.root, path)
+      if (this.passed.delete(name)) send(name, { hasPassed: false })
+    }
   }
 }
