@@ -16,9 +16,12 @@ function sortedBy(checks: readonly Check[], keyOf: (check: Check) => string): Ch
 /**
  * Those that have waited longest for a pass come first. Among equals, one that has failed comes last, so that it does
  * not take the turn of one that nobody has tried, and test files stand together, so that they share a run of Vitest.
+ * The slowest of them starts first, so that it does not run alone at the end.
  */
 export function inTurn(checks: readonly Check[], table: Table): Check[] {
-  return sortedBy(checks, check => {
+  const secondsOf = ({ name }: Check): number => table.get(name)?.cost?.wallSeconds ?? 0
+  const slowestFirst = checks.toSorted((a, b) => secondsOf(b) - secondsOf(a))
+  return sortedBy(slowestFirst, check => {
     const { passed, failed } = table.get(check.name) ?? {}
     return [passed?.time ?? '0', failed === undefined ? 0 : 1, isTest(check) ? 0 : 1].join(' ')
   })

@@ -134,11 +134,16 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise
       queue = queue.filter(check => !check.needs.some(need => missing.includes(need)))
       continue
     }
-    queue = queue.filter(check => !step.includes(check))
     const hasSucceeded = await runStep({ checks: step, env, deadline, signal, onResult })
     const isExplained = step.some(({ name }) => results.get(name)?.hasPassed === false)
     if (!hasSucceeded && !isExplained && !signal.aborted && Date.now() < deadline)
       problems.push('Vitest, outside the test files')
+    // A worker that dies takes the files with it that it was to run next, so these get another run.
+    const ended = step.filter(({ name }) => results.has(name))
+    const done = hasSucceeded || ended.length === 0 ? step : ended
+    queue = queue.filter(check => !done.includes(check))
+    if (hasSucceeded && Date.now() < deadline)
+      for (const { name } of step) if (!results.has(name)) console.log(`-- all tests were skipped: ${name}`)
   }
 }
 

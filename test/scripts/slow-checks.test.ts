@@ -95,6 +95,11 @@ describe('the choice', () => {
     expect(namesOf(inTurn(checks, table))).toEqual(['new file', 'new script', 'broken', 'old', 'recent'])
   })
 
+  it('begins with the slowest of those that have waited equally long', () => {
+    const table = tableOf({ fast: { passed: day(1), cost: costOf(9) }, slow: { passed: day(1), cost: costOf(10) } })
+    expect(namesOf(inTurn([file('fast'), file('slow')], table))).toEqual(['slow', 'fast'])
+  })
+
   it('takes whole names and folders', () => {
     const names = ['test/a', 'test/a/', 'test/a/b.test.ts', 'test/a/b', 'tes']
     expect(names.map(name => hasName(file('test/a/b.test.ts'), name))).toEqual([true, true, true, false, false])

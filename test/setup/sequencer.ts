@@ -1,16 +1,13 @@
-/**
- * Starts the files that replay stored runs first. Without the times of an earlier run, Vitest starts the largest files
- * first. These are small but slow, so one of them would run alone at the end, while the other processors are idle.
- */
+/** Starts the files of the project `long` in the order of the arguments, in which `npm run test:slow` gives them turns. */
+import { relative } from 'node:path'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-
-const replaysStoredRuns = ({ moduleId }: TestSpecification): boolean =>
-  /\/test\/(?:released\/|trial\/corpus\.test\.ts)/.test(moduleId)
 
 export class Sequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    if (files.some(({ project }) => project.name === 'short')) return sorted
-    return [...sorted.filter(replaysStoredRuns), ...sorted.filter(file => !replaysStoredRuns(file))]
+    if (files.some(({ project }) => project.name !== 'long')) return sorted
+    const turnOf = ({ moduleId }: TestSpecification): number =>
+      process.argv.indexOf(relative(this.ctx.config.root, moduleId))
+    return sorted.toSorted((a, b) => turnOf(a) - turnOf(b))
   }
 }
