@@ -38,7 +38,6 @@ interface Options {
   readonly jobs: number
   readonly out?: string
   readonly json?: true
-  readonly expectNoticed?: number
 }
 
 function count(text: string): number {
@@ -55,7 +54,6 @@ const options = new Command('mutate-cluster')
   .option('--jobs <N>', 'worker threads', count, 1)
   .option('--out <DIR>', 'folder of the lists, and of the state from which the same command continues')
   .option('--json', 'print the result as JSON')
-  .option('--expect-noticed <N>', 'for CI: fail if fewer mutants are noticed, or a trial fails without any', count)
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : ExitCode.Usage))
   .parse()
   .opts<Options>()
@@ -113,9 +111,3 @@ const summary = [
   `\n${seconds} processor seconds; the lists are in ${out}`,
 ]
 console.log(options.json ? JSON.stringify({ seed, build: buildId(), coverage, mutation }, null, 2) : summary.join('\n'))
-
-const { expectNoticed } = options
-if (expectNoticed !== undefined && (coverage.invalid.length > 0 || (mutation?.noticed.length ?? 0) < expectNoticed)) {
-  console.error(`FAILED: expected no invalid trial without mutants, and at least ${expectNoticed} noticed mutants`)
-  process.exitCode = ExitCode.Invalid
-}

@@ -27,11 +27,6 @@ const options = new Command('check-languages')
   .description('are mistakes of services in other languages found, and do the right programs pass?')
   .addOption(new Option('--only <NAME...>', 'only these examples, or these mistakes').choices(WORKLOADS))
   .addOption(new Option('--parts <NAME...>', 'what to check').choices(PARTS).default(PARTS))
-  .addOption(
-    new Option('--share <N>', 'for CI: one mistake and a few rounds of the N-th example, without limits of time')
-      .argParser(whole)
-      .implies({ repeats: 0, rounds: 4, limits: false, parts: ['mistake', 'twin'] }),
-  )
   .option('--repeats <N>', 'how often the token of each failure is replayed', whole, 10)
   .option('--rounds <N>', 'rounds of each right program (default: one full pass)', whole)
   .option('--busy', 'run beside two busy loops, without limits of time')
@@ -43,7 +38,6 @@ const options = new Command('check-languages')
   .opts<{
     only?: string[]
     parts: string[]
-    share?: number
     repeats: number
     rounds?: number
     busy?: boolean
@@ -71,9 +65,7 @@ const isLate = (seconds: number, limit: number): boolean => options.limits && op
 
 async function findsMistake(workload: string, mistake: Mistake): Promise<string> {
   const { anomaly, faults, seconds: limit = MAX_REPORT_SECONDS } = mistake
-  // CI has no time for the faults that come before them in a pass.
-  const flags = options.share === undefined ? [] : ['--faults', faults.join()]
-  const { failures, undecided, problems, seconds } = await run(folder, [workload, ...flags])
+  const { failures, undecided, problems, seconds } = await run(folder, [workload])
   const [failure] = failures
   if (failure?.anomaly !== anomaly)
     throw new Error(`${anomaly} was not found, but ${JSON.stringify([...failures, ...undecided, ...problems])}`)
@@ -126,10 +118,8 @@ async function convictsUnconfigured({ folder: own, planted: [variable, value], c
   return `learned; with ${value}, ${failure.anomaly} was found by ${failure.repetition.round}`
 }
 
-const { share, only, parts } = options
-const chosen = EXAMPLES.filter((_, at) => share === undefined || at === share % EXAMPLES.length).filter(
-  ({ name }) => only?.some(one => one.split('-')[0] === name) ?? true,
-)
+const { only, parts } = options
+const chosen = EXAMPLES.filter(({ name }) => only?.some(one => one.split('-')[0] === name) ?? true)
 const missing = [...new Set(chosen.flatMap(missingTools))]
 if (missing.length > 0) {
   console.error(
@@ -156,10 +146,9 @@ const loops = Array.from({ length: options.busy === true ? 2 : 0 }, () =>
 for (const example of built) {
   const { name, mistakes } = example
   const isWhole = only?.includes(name) ?? true
-  for (const [at, mistake] of parts.includes('mistake') ? mistakes.entries() : []) {
+  for (const mistake of parts.includes('mistake') ? mistakes : []) {
     const workload = `${name}-${mistake.name}`
-    const isInTurn = share === undefined || at === Math.floor(share / EXAMPLES.length) % mistakes.length
-    if (isInTurn && (isWhole || only!.includes(workload))) await check(workload, () => findsMistake(workload, mistake))
+    if (isWhole || only!.includes(workload)) await check(workload, () => findsMistake(workload, mistake))
   }
   if (isWhole && parts.includes('twin')) await check(name, () => passes(example))
   if (isWhole && parts.includes('init')) await check(`${name}, without a config`, () => convictsUnconfigured(example))
