@@ -175,7 +175,7 @@ export const REASON_CODES = {
       'and run new trials.',
   ],
   'outdated-input': [
-    'A token holds input that your definition no longer generates.',
+    'A token holds input that your definition no longer generates, or names a row of a file that has changed.',
     'Remove the token, and run new trials.',
   ],
   'condition-not-met': [

@@ -1,13 +1,5 @@
 /** Searches any text for seeds and tokens. Their checksums show where they end, even if they are broken into lines. */
-import {
-  checkedPrefixOf,
-  isExperimentToken,
-  isLibraryToken,
-  isPortableSeed,
-  isToken,
-  SHORT_FORMAT,
-} from '../base/names/token-form.ts'
-import { decodeNumber, hasValidChecksum } from '../stored/tokens/letters.ts'
+import { isExperimentToken, isIntactName, isLibraryToken, isPortableSeed, isToken } from '../base/names/token-form.ts'
 
 /**
  * A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`, and a
@@ -17,22 +9,10 @@ const WORD = /([rc]\d-[\w-]{16,}|\w+)([\s\\>]+(?=\w))?/g
 /** Markdown's emphasis, whose underscores would count as part of the word. */
 const EMPHASIS = /(?<![\w-])(_{1,3})([\da-z][\w-]*?)\1(?![\w-])/g
 /** A token or a portable seed may begin like this. */
-const BEGINNING = /^(?:t[56][\da-zA-Z]*|[\da-z]{1,40}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
-
-/** Does not decode the seed, because every command loads this module, and the decoder needs the generator. */
-function isIntactSeed(word: string): boolean {
-  const [seed = '', format, letters = ''] = word.split(/_s(\d)/)
-  const prefix = checkedPrefixOf(seed, Number(format))
-  return Number(format) === SHORT_FORMAT
-    ? decodeNumber(letters, prefix) !== undefined
-    : hasValidChecksum(letters, prefix)
-}
+const BEGINNING = /^(?:t[5-7][\da-zA-Z]*|[\da-z]{1,40}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
 
 /** Tokens of real processes have no checksum. */
-const isIntact = (word: string): boolean =>
-  isExperimentToken(word) ||
-  isLibraryToken(word) ||
-  (isPortableSeed(word) ? isIntactSeed(word) : isToken(word) && hasValidChecksum(word.slice(2)))
+const isIntact = (word: string): boolean => isExperimentToken(word) || isLibraryToken(word) || isIntactName(word)
 
 /**
  * Returns the distinct seeds and tokens of a text, or none if it has no intact one. Damaged ones beside an intact one

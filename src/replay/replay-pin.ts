@@ -101,7 +101,7 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   const run = withToken(await traceRun(asked, workload, points && [points]), asked, workload)
   const { result } = run
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
-  const untested = passes(run) ? await whyUntested(reproduction, result) : undefined
+  const untested = passes(run) ? (reproduction.outdated ?? (await whyUntested(reproduction, result))) : undefined
   if (untested) return { run: describeRun(asked, workload, asUnknown(result, untested), run.trace), likeness }
   if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
   const kept = pinnedBy(reproduction, result)
@@ -166,7 +166,7 @@ export const pinnedBy = (reproduction: Reproduction, result: TrialResult): NonNu
 export const isPin = ({ plan, workload, isWitness, isGenerated, realKafka }: Reproduction): boolean =>
   !isShipped(workload) && plan.served === undefined && !isWitness && isGenerated !== true && realKafka === undefined
 
-function asUnknown(result: TrialResult, why: UnknownReason): TrialResult {
+export function asUnknown(result: TrialResult, why: UnknownReason): TrialResult {
   return withTrialVerdict({ ...result, results: [unknownResult('pin', why), ...result.results] })
 }
 

@@ -5,6 +5,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
+import type { UnknownReason } from '../../checkers/verdict.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { REPLAYED_WORKLOADS } from '../../workloads/index.ts'
@@ -14,7 +15,7 @@ import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../stored/tokens/token.ts'
 import { isExperimentToken, isLibraryToken, isShortId, isToken } from '../base/names/token-form.ts'
 import { buildId } from '../stored/build-id.ts'
-import { withSecretValues } from '../service/hosting/secrets/secret-references.ts'
+import { whyOtherRows, withSecretValues } from '../service/hosting/secrets/secret-references.ts'
 import { bindFeeds } from '../trial/input/bind-feeds.ts'
 import { type PlanFile, readPlanFile } from '../stored/plans/plan-file.ts'
 import { type Release, releaseOfBuild } from '../stored/migrations/releases.ts'
@@ -36,6 +37,8 @@ export interface Reproduction {
   readonly isGenerated?: true
   /** This build has printed the seed, but the definition has changed, so that it now generates another plan. */
   readonly isOtherTrial?: boolean
+  /** Set if the input is not the recorded one, so that the run must not pass. */
+  readonly outdated?: UnknownReason | undefined
   /** As in `PlanFile`. */
   readonly unfired?: readonly number[] | undefined
   readonly anomalyBits?: number | undefined
@@ -96,6 +99,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     return {
       plan: bindFeeds(operations === stored.operations ? stored : { ...stored, operations }, workload),
       workload,
+      outdated: whyOtherRows(stored.workload, stored.operations),
     }
   }
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
@@ -120,7 +124,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     throw new TrialError(
       'input',
       `'${input}' is neither a token nor a file, nor a seed that ran here`,
-      'give the whole seed, with the part that begins with _s, or the token, which begins with t6, t5 or t3-, or a ' +
+      'give the whole seed, with the part that begins with _s, or the token, which begins with t5 to t7 or t3-, or a ' +
         '.trial.json file; a short seed needs --out, or the whole `trial replay` command that was printed with it',
     )
   const file = readPlanFile(path)
@@ -131,7 +135,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       `'${input}' ran on a running cluster, so it cannot be repeated`,
       `its report has the \`trial check\` command for its history`,
     )
-  const { plan, workload } = bound(file.plan)
+  const { plan, workload, outdated } = bound(file.plan)
   return {
     name: input,
     platform,
@@ -145,6 +149,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),
     plan,
     workload,
+    outdated,
     ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),
     ...(checkpoints === undefined ? {} : { checkpoints }),
     matchesEvents: other => digests === undefined || other.events === digests.events,

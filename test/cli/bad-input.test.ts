@@ -184,8 +184,8 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'a token cut off': { args: ['replay', TOKEN.slice(0, -4)], says: /checksum/, hint: /copy the whole word/ },
   'a token of another format': {
-    args: ['explain', TOKEN.replace('t6', 't7')],
-    says: /token format t7\d* is not understood/,
+    args: ['explain', TOKEN.replace('t6', 't8')],
+    says: /token format t8\d* is not understood/,
     hint: /version of kafka-trial/,
   },
   'a token of a workload that is not here': {

@@ -341,9 +341,9 @@ describe('a plan file', () => {
   })
 
   it('of another format is refused as such', () => {
-    expect(refusal(JSON.stringify({ ...FILE, format: 4 }))).toMatchObject({
+    expect(refusal(JSON.stringify({ ...FILE, format: 5 }))).toMatchObject({
       code: 'input',
-      message: "'x.trial.json' has plan format 4, this version reads formats up to 3",
+      message: "'x.trial.json' has plan format 5, this version reads formats up to 4",
       hint: expect.stringContaining('version of kafka-trial'),
     })
     expect(refusal(JSON.stringify({ plan: SMALL })).message).toContain('plan format undefined')

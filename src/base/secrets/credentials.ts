@@ -3,6 +3,7 @@
  * source code mostly hold open values, so only these parts of them count as secrets.
  */
 import { unescape } from 'node:querystring'
+import { isIntactName } from '../names/token-form.ts'
 import { isHarmless, isSecretName } from './env-file.ts'
 import { generatedPartsOf } from './generated-parts.ts'
 import { AUTHORIZATION, isRandom, URLS } from './secret-forms.ts'
@@ -67,4 +68,6 @@ export interface SettingValue {
 
 /** The texts of a setting that are masked wherever they appear. */
 export const secretsIn = ({ name, value, isPrivate }: SettingValue): readonly string[] =>
-  isPrivate ? (isHarmless(name, value) ? [] : [value]) : distinctiveCredentialsIn(name, value)
+  (isPrivate ? (isHarmless(name, value) ? [] : [value]) : distinctiveCredentialsIn(name, value)).filter(
+    text => !isIntactName(text),
+  )

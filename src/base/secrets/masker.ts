@@ -3,6 +3,7 @@ import { unescape } from 'node:querystring'
 import { isSecretName } from './env-file.ts'
 import type { FieldSecret } from './field-secrets.ts'
 import { isOwnName, isOwnWordAt } from './own-words.ts'
+import { isRunName, runNamesIn, type Span } from './run-names.ts'
 import { formsOf, isRandom, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch } from './spellings.ts'
 
@@ -68,7 +69,7 @@ export class Masker {
     // The state comparison decodes queries and forms, into which a service may have put the value unescaped.
     const secrets = [...new Set([value, unescape(value.replaceAll('+', ' '))])]
       .flatMap(text => [...formsOf(text), ...asInspectedBytes(text)].map(form => ({ ...form, name, value })))
-      .filter(({ text }) => text.length >= MIN_LENGTH && !visible.some(one => one.includes(text)))
+      .filter(({ text }) => text.length >= MIN_LENGTH && !isRunName(text) && !visible.some(one => one.includes(text)))
       .filter(({ isOrdinaryPath }) => isOrdinaryPath !== true || isSecretName(name))
     for (const secret of secrets.filter(isWanted)) this.search.add(secret)
     this.forgetCopies()
@@ -145,6 +146,7 @@ export class Masker {
   private replaced(text: string, kind: TextKind, maskOf: MaskOf): string {
     let shown = ''
     let end = 0
+    let names: readonly Span[] | undefined
     // Secrets may overlap, so the search goes on within each one.
     for (let found = this.search.next(text, 0); found !== undefined; found = this.search.next(text, found.at + 1)) {
       const { at, matches } = found
@@ -153,6 +155,8 @@ export class Masker {
       const lengths = secrets.map(secret => lengthAt(text, at, secret))
       const length = Math.max(...lengths)
       if (length === 0 || (kind === 'sentence' && isOwnWordAt(text, at, length))) continue
+      names ??= runNamesIn(text)
+      if (names.some(([from, to]) => from <= at && at + length <= to)) continue
       const { value } = secrets[lengths.lastIndexOf(length)]!
       // The slashes around a part of a URL stay, so that the rest still reads as a URL.
       const isUrl = value.includes('://')

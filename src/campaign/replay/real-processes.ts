@@ -1,4 +1,5 @@
 /** Runs the experiments of a token on the current code of a service with a `command`, or of a client library. */
+import { whyOtherRows } from '../../service/hosting/secrets/secret-references.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
@@ -49,12 +50,14 @@ export async function replayService(
   // A sweep reports only the failures of the service, and leaves a cluster bug to its caller.
   const bug = reported === undefined ? (summary.failure ?? clusterBug) : undefined
   if (bug !== undefined) failures.push(await writeReport(bug, workload, { ...run, home }, output))
+  const outdated = verdict === 'valid' ? whyOtherRows(workload.name, only) : undefined
   const tried = summary.pass?.tried.flatMap(one => (one.isInjected ? one.round : [])).join('; ') || experimentText([])
   return {
     workload: workload.name,
     verdict,
     reason: verdict === 'valid' ? `'${tried}' did not lead to ${only.anomaly} in this run` : summary.reason,
     reasonCode: summary.reasonCode,
+    ...(outdated && { verdict: 'unknown', ...outdated }),
     hasMissedFaults: summary.hasMissedFaults,
     result,
     sideEffects,

@@ -8,7 +8,7 @@ import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { compareRun, type Likeness, whereToLook } from '../../replay/compare-run.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
 import { findRegressionPoint } from '../../replay/regression-point.ts'
-import { replayPin } from '../../replay/replay-pin.ts'
+import { asUnknown, replayPin } from '../../replay/replay-pin.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import { versionNoteOf } from '../../replay/version-note.ts'
@@ -81,12 +81,17 @@ async function runKeepingVerdict(
   }
 }
 
+async function verdictOf({ plan, workload, outdated }: Reproduction): Promise<TrialResult> {
+  const result = await runAttributed(plan, workload, {})
+  return outdated !== undefined && result.verdict === 'valid' ? asUnknown(result, outdated) : result
+}
+
 async function runPlan(
   reproduction: Reproduction,
   settings: ReplaySettings,
   onFailure: (failed: FailedTrial) => void,
 ): Promise<Replayed> {
-  const { plan, workload, isWitness } = reproduction
+  const { workload, isWitness } = reproduction
   const { expect, fixes = [] } = settings
   const request = {
     ...settings,
@@ -95,7 +100,7 @@ async function runPlan(
     ...(expect && { anomaly: expect }),
   }
   const traced = settings.detail === 'verdict' ? undefined : await replayPin(reproduction, request)
-  const result = traced?.run.result ?? (await runAttributed(plan, workload, {}))
+  const result = traced?.run.result ?? (await verdictOf(reproduction))
   const likeness = traced?.likeness ?? (await compareRun(reproduction, result))
   const beside = settings.switches.failOnClusterBug ? undefined : besideClusterBugs(result)
   return {

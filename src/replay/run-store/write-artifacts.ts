@@ -5,6 +5,7 @@
 import { accessSync, constants, existsSync, lstatSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { gzipSync } from 'node:zlib'
+import { noteReportFolder } from '../../base/secrets/run-names.ts'
 import { junitXml, outcomeOfRun } from '../../../reports/ci/junit.ts'
 import { withWhatIf } from '../../../reports/fault-sentence.ts'
 import type { WhatIf } from '../../../reports/page/page-data.ts'
@@ -15,9 +16,9 @@ import { formatHistory } from '../../history/json-lines.ts'
 import { type Plan, PLAN_FORMAT } from '../../plan/plan.ts'
 import type { ServedSession } from '../../plan/served-session.ts'
 import { buildId } from '../../stored/build-id.ts'
-import { FORMAT_WITH_REFERENCES, type PlanFile } from '../../stored/plans/plan-file.ts'
+import { FORMAT_WITH_REFERENCES, FORMAT_WITH_ROWS, type PlanFile } from '../../stored/plans/plan-file.ts'
 import { THIS_PLATFORM } from '../../stored/platform.ts'
-import { withReferences } from '../../service/hosting/secrets/secret-references.ts'
+import { referenceFormatOf, withReferences } from '../../service/hosting/secrets/secret-references.ts'
 import { unfiredFaults } from '../../trial/pins/unfired-faults.ts'
 import { SESSION_FILE } from '../../stored/recordings/stored-session.ts'
 import { failurePage } from './failure-page.ts'
@@ -60,7 +61,9 @@ function pinOf({ plan, result, finding, pinned, repeated }: PinnedRun): Partial<
 /** The fields that every plan file begins with. */
 function storedPlan(plan: Plan): Pick<PlanFile, 'format' | 'build' | 'platform' | 'plan'> {
   const operations = withReferences(plan.workload, plan.operations)
-  const format = operations === plan.operations ? PLAN_FORMAT : FORMAT_WITH_REFERENCES
+  const format = { none: PLAN_FORMAT, plain: FORMAT_WITH_REFERENCES, rows: FORMAT_WITH_ROWS }[
+    referenceFormatOf(operations)
+  ]
   return { format, build: buildId(), platform: THIS_PLATFORM, plan: withStoredSends({ ...plan, operations }) }
 }
 
@@ -85,6 +88,7 @@ export const toJson = (value: unknown): string => `${JSON.stringify(value, null,
 
 /** Creates the folder if it is missing, so that a wrong path fails before a run. @throws TrialError('usage') */
 export function prepareOut(out: string): void {
+  noteReportFolder(out)
   try {
     makeFolders(resolve(out))
     accessSync(resolve(out), constants.W_OK | constants.X_OK)
@@ -136,6 +140,7 @@ export interface PreparedReport {
 }
 
 export function prepareReport(run: TracedRun, out: string, options: ArtifactOptions): PreparedReport {
+  noteReportFolder(out)
   const { trace, isReplay = false, isRenewed = false, campaignPage } = options
   const ownTests = run.model.story.remaining.filter(({ without }) => without !== 'not tested').length
   // The checksum includes the findings, because a user's own check may have changed since.

@@ -18,6 +18,8 @@ export type NamedFinding = Pick<Finding, 'anomaly' | 'guarantee' | 'key' | 'stat
 
 /** The format of a file whose input refers to secrets. Earlier versions would send the references as values. */
 export const FORMAT_WITH_REFERENCES = 3
+/** The format of a file whose references describe their rows. Earlier versions would not compare those. */
+export const FORMAT_WITH_ROWS = 4
 
 export interface PlanFile {
   readonly format: number
@@ -95,10 +97,10 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
     )
   }
   // The formats come first, because the content of a newer format would be reported as damaged.
-  if (!fits(wholeWithin(1, FORMAT_WITH_REFERENCES), file.format)) {
+  if (!fits(wholeWithin(1, FORMAT_WITH_ROWS), file.format)) {
     throw new TrialError(
       'input',
-      `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${FORMAT_WITH_REFERENCES}`,
+      `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${FORMAT_WITH_ROWS}`,
       'use the version of kafka-trial that wrote it',
     )
   }

@@ -5,13 +5,14 @@
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { asRunName } from '../../base/secrets/run-names.ts'
 import { isShortId } from '../../base/names/token-form.ts'
 import { PLAN_FILE, orNone } from './run-folder.ts'
 import type { PlanFile } from '../plans/plan-file.ts'
 
 /** The id is a hash, because the tokens of one service all begin alike. */
 export const shortIdOf = (token: string): string =>
-  token.slice(0, 2) + createHash('sha256').update(token).digest('hex').slice(0, 10)
+  asRunName(token.slice(0, 2) + createHash('sha256').update(token).digest('hex').slice(0, 10))
 
 /** @param outs the folders in which runs are kept */
 export function findShortId(id: string, outs: readonly string[]) {

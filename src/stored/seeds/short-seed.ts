@@ -9,7 +9,7 @@ import * as z from 'zod/mini'
 import { SHORT_FORMAT } from '../../base/names/token-form.ts'
 import { mixString } from '../../base/random.ts'
 import { count, fits, text } from '../../base/schema.ts'
-import { decodeNumber, encodeNumber } from '../tokens/letters.ts'
+import { decodeNumber, encodeNumber } from '../../base/names/letters.ts'
 import { type CampaignPlace, type SeedSettings, placeSchema, type SeedOrigin } from './seed-origin.ts'
 
 export interface ShortSeed extends Pick<

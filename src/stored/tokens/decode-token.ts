@@ -1,4 +1,4 @@
-/** Reads a token of format t5 or t6, whichever version wrote it. `resolveToken` also reads format t3, and checks the plan. */
+/** Reads a token of format t5 to t7, whichever version wrote it. `resolveToken` also reads format t3, and checks the plan. */
 import { type TokenContent, unpackToken } from './token.ts'
 import { migratedPlan } from '../migrations/plan-1.ts'
 

@@ -4,6 +4,7 @@
  * Earlier formats have fewer of its fields.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { asRunName } from '../../base/secrets/run-names.ts'
 import * as z from 'zod/mini'
 import { count, fits, wholeWithin } from '../../base/schema.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -17,6 +18,7 @@ import { injectedResponseSchema } from '../../base/failure-response.ts'
 import type { AimedFault } from '../../plan/sweep/experiment.ts'
 import { migratedBatch } from '../migrations/token-r2.ts'
 import { readServiceOperation, storeServiceOperation } from '../plans/stored-sends.ts'
+import type { ReferenceFormat } from '../../service/hosting/secrets/secret-references.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 
 /** The content of a token. */
@@ -25,9 +27,8 @@ export interface PinnedFailure extends ProcessCandidate {
   readonly anomaly: string
 }
 
-const PREFIX = 'r5-'
-/** Earlier versions would send the references to secrets as values. */
-const PREFIX_WITH_REFERENCES = 'r6-'
+/** Versions before r6 would send references to secrets as values, and those before r7 would not compare their rows. */
+const PREFIXES: Readonly<Record<ReferenceFormat, string>> = { none: 'r5-', plain: 'r6-', rows: 'r7-' }
 /** The limit for the decompressed content, since a damaged token could expand to any size. */
 const MAX_BYTES = 20_000_000
 
@@ -73,7 +74,7 @@ const withOperations = (batch: InputBatch, convert: (operation: PlanOperation) =
   ...Object.fromEntries(OPERATION_LISTS.flatMap(name => (batch[name] ? [[name, batch[name].map(convert)]] : []))),
 })
 
-export function experimentToken(pinned: PinnedFailure, hasReferences = false): string {
+export function experimentToken(pinned: PinnedFailure, references: ReferenceFormat = 'none'): string {
   const { workload, anomaly, instances, experiments, input, metadata, conditions = {}, variant } = pinned
   const stored = experiments.map(experiment =>
     experiment.map(({ fault, point, sample, response }) =>
@@ -83,14 +84,14 @@ export function experimentToken(pinned: PinnedFailure, hasReferences = false): s
   const batches = input?.map(batch => withOperations(batch, storeServiceOperation)) ?? null
   const fields: unknown[] = [workload, anomaly, instances, stored, batches, metadata ?? 'kraft', conditions]
   if (variant !== undefined) fields.push(variant)
-  return (
-    (hasReferences ? PREFIX_WITH_REFERENCES : PREFIX) + deflateRawSync(JSON.stringify(fields)).toString('base64url')
-  )
+  return asRunName(PREFIXES[references] + deflateRawSync(JSON.stringify(fields)).toString('base64url'))
 }
 
 /** Returns undefined, or throws, if the token is damaged. */
 function decode(token: string): PinnedFailure | undefined {
-  const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
+  const bytes = inflateRawSync(Buffer.from(token.slice(PREFIXES.none.length), 'base64url'), {
+    maxOutputLength: MAX_BYTES,
+  })
   const fields: unknown = JSON.parse(bytes.toString(), (_, value: unknown) => migratedBatch(value))
   if (!fits(tokenFieldsSchema, fields)) return undefined
   const [workload, anomaly, instances, storedExperiments, input, metadata, conditions, variant] = fields as z.infer<
@@ -110,7 +111,10 @@ function decode(token: string): PinnedFailure | undefined {
 export function readExperimentToken(token: string): PinnedFailure {
   try {
     const pinned = decode(token)
-    if (pinned !== undefined) return pinned
+    if (pinned !== undefined) {
+      asRunName(token)
+      return pinned
+    }
   } catch {
     // The error below says all that a user can act on.
   }

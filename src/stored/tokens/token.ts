@@ -1,18 +1,30 @@
 /**
  * Encodes and decodes replay tokens of format t6. A token holds a whole plan and the digests of its run, so its meaning
  * does not depend on the generator or the defaults of a later version. It has only letters and digits, so that a double
- * click selects it. Format t5 lacks the platform, and has no references to secrets.
+ * click selects it. Format t5 lacks the platform, and has no references to secrets. Format t7 is t6 with references
+ * that describe their rows. Earlier versions would not compare those, so only such tokens have that number.
  */
 import { mix } from '../../base/random.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { MAX_UNPACKED_BYTES, packPlan, unpackPlan } from './pack-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { CHECK_LETTERS, decodeLetters, encodeLetters, hasValidChecksum, letterCountOf } from './letters.ts'
+import {
+  CHECK_LETTERS,
+  decodeLetters,
+  encodeLetters,
+  hasValidChecksum,
+  letterCountOf,
+} from '../../base/names/letters.ts'
 
 const PREFIX = 't6'
+const PREFIX_WITH_ROWS = 't7'
 /** The header has four bytes for the digests, and two each for the build, the anomaly and the platform. */
 const HEAD_BYTES = 10
-const HEAD_BYTES_BY_PREFIX: Readonly<Record<string, number>> = { t5: 8, [PREFIX]: HEAD_BYTES }
+const HEAD_BYTES_BY_PREFIX: Readonly<Record<string, number>> = {
+  t5: 8,
+  [PREFIX]: HEAD_BYTES,
+  [PREFIX_WITH_ROWS]: HEAD_BYTES,
+}
 /** Limits the time for reading a token. Only a plan with about 750 kB of incompressible input is longer. */
 const MAX_LETTERS = 1_000_000
 
@@ -37,17 +49,15 @@ export function witnessBitsOf(anomaly: string): number {
   return hash & 0xfff || 1
 }
 
-export const encodeToken = (content: TokenContent): string => tokenOfBytes(packContent(content))
+export const encodeToken = (content: TokenContent): string => PREFIX + encodeLetters(packContent(content))
 
 /** @returns undefined if the plan is larger than `unpackToken` accepts */
-export function encodeTokenWithinLimits(content: TokenContent): string | undefined {
+export function encodeTokenWithinLimits(content: TokenContent, hasRows = false): string | undefined {
   // Placeholders can make the packed text longer than the JSON.
   if (Buffer.byteLength(JSON.stringify(content.plan)) > MAX_UNPACKED_BYTES / 2) return undefined
   const bytes = packContent(content)
-  return letterCountOf(bytes) > MAX_LETTERS ? undefined : tokenOfBytes(bytes)
+  return letterCountOf(bytes) > MAX_LETTERS ? undefined : (hasRows ? PREFIX_WITH_ROWS : PREFIX) + encodeLetters(bytes)
 }
-
-const tokenOfBytes = (bytes: Uint8Array): string => PREFIX + encodeLetters(bytes)
 
 function packContent(content: TokenContent): Uint8Array {
   const { plan, eventBits, historyBits, buildBits, witnessBits, platformBits = 0 } = content
@@ -73,7 +83,7 @@ export function unpackToken(text: string): TokenContent {
   if (headBytes === undefined) {
     throw new TrialError(
       'token',
-      `token format ${format} is not understood by this version, which reads t6, t5 and t3`,
+      `token format ${format} is not understood by this version, which reads t5 to t7, and t3`,
       'use the version of kafka-trial that printed it',
     )
   }

@@ -7,7 +7,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { encodeTokenWithinLimits, VIOLATION_BIT, witnessBitsOf } from '../../stored/tokens/token.ts'
 import { decodeToken } from '../../stored/tokens/decode-token.ts'
-import { holdsCredential, withReferences } from '../../service/hosting/secrets/secret-references.ts'
+import { holdsCredential, referenceFormatOf, withReferences } from '../../service/hosting/secrets/secret-references.ts'
 import { PLATFORM_BITS, platformOf } from '../../stored/platform.ts'
 import { buildId } from '../../stored/build-id.ts'
 import { planProblem } from '../../stored/plans/plan-problems.ts'
@@ -60,7 +60,7 @@ export function tokenOf(
     buildBits: buildBitsOf(buildId()),
     platformBits: PLATFORM_BITS,
   }
-  return encodeTokenWithinLimits(content)
+  return encodeTokenWithinLimits(content, referenceFormatOf(operations) === 'rows')
 }
 
 export interface ResolvedToken {

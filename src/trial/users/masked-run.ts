@@ -33,6 +33,7 @@ export async function runMasked<Options extends RunOptions>(
 export async function withMaskedErrors<T>(plan: Plan, workload: Workload, run: () => Promise<T>): Promise<T> {
   const hosts = [...plan.cluster.servers, ...plan.clients].map(({ host }) => host)
   keepVisible([workload.name, ...hosts, ...plan.topics.map(({ name }) => name)])
+  if (masked(plan.seed) !== plan.seed) keepVisible([plan.seed])
   try {
     return await run()
   } catch (error) {

@@ -1,4 +1,5 @@
 /** Runs the campaign of a client library, and writes the reports of its failures. */
+import { asRunName } from '../../../base/secrets/run-names.ts'
 import { librariesAtFault } from '../../../../checkers/clients/client-causes.ts'
 import { evidenceOf } from '../../../../checkers/evidence/evidence.ts'
 import { count, listed } from '../../../base/text/words.ts'
@@ -98,7 +99,9 @@ async function reportOf(
   const roles = atFault.length > 0 ? atFault : started
   const { seed, conditions } = plan
   const calls = roles.includes('consumer') ? (request.calls ?? []).filter(call => run.calls.includes(call)) : []
-  const token = libraryToken({ anomaly: finding.anomaly, seed, metadata, experiments, roles, conditions, calls })
+  const token = asRunName(
+    libraryToken({ anomaly: finding.anomaly, seed, metadata, experiments, roles, conditions, calls }),
+  )
   const round = roundText(experiments, conditions)
   // The terminal leaves out the line of the faults if the story has them, so these go beside the repetitions.
   const when = conditions === undefined ? '' : `In this run ${describeConditions(conditions)}. `

@@ -7,7 +7,7 @@ import { declaredCredentialsIn, secretsIn, type SettingValue } from '../../../ba
 import { isEnvFile, isExampleFile } from '../../../base/secrets/env-file.ts'
 import { LimitError, warnOfSkipped } from '../../../base/files/input-limits.ts'
 import { onReload } from '../../../base/runtime/reload.ts'
-import { addSecret, type KnownSecret, type SecretSource } from '../../../base/secrets/secrets.ts'
+import { addSecret, type KnownSecret, type Row, type SecretSource } from '../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { ComposeProject, servicesIn } from '../../../formats/compose-services.ts'
 import { assignmentsIn, unexpanded, upToClosingQuote } from '../../../formats/env-file.ts'
@@ -17,8 +17,8 @@ import { isPlainFile, withPlainLines } from '../../../formats/read-text.ts'
 import { parseYamlNodes, type YamlNode } from '../../../formats/yaml-nodes.ts'
 import { envTextAt, readingsAt } from '../env-files.ts'
 import { entriesOf, readText } from '../project-files.ts'
-
-type Pair = readonly [name: string, value: string]
+import { type NamedValue, valuesBelow } from './document-values.ts'
+import { isOwnFile } from './own-files.ts'
 
 /** Matches configuration files, except manifests and lock files, whose URLs are public. */
 const CONFIG_FILE = /^(?!package\.|pyproject\.|.*-lock\.).*\.(?:ya?ml|json|properties|toml|ini)$/
@@ -28,15 +28,19 @@ const IF_SKIPPED = 'its secrets are not masked'
 
 export interface FoundSetting extends SettingValue {
   readonly source: SecretSource
+  readonly row?: Row | undefined
 }
 
-export const settingsOf = (pairs: readonly Pair[], source: SecretSource, isPrivate: boolean): readonly FoundSetting[] =>
-  pairs.map(([name, value]) => ({ name, value, source, isPrivate }))
+export const settingsOf = (
+  pairs: readonly NamedValue[],
+  source: SecretSource,
+  isPrivate: boolean,
+): readonly FoundSetting[] => pairs.map(([name, value, row]) => ({ name, value, source, isPrivate, row }))
 
 export const secretsOf = (setting: FoundSetting): readonly KnownSecret[] =>
-  secretsIn(setting).map(value => ({ name: setting.name, value, source: setting.source }))
+  secretsIn(setting).map(value => ({ name: setting.name, value, source: setting.source, row: setting.row }))
 
-const assignedIn = (text: string): readonly Pair[] =>
+const assignedIn = (text: string): readonly NamedValue[] =>
   assignmentsIn(text).map(one => [one.name, unexpanded(upToClosingQuote(one))])
 
 /**
@@ -90,12 +94,17 @@ export function noteFileRead(path: string): void {
 }
 
 /** Replaces placeholders by their defaults. Spring writes `${NAME:default}`, and Compose `${NAME:-default}`. */
-const withDefaults = ([name, value]: Pair): Pair => [name, value.replace(/\$\{[\w.-]+:-?([^{}]*)\}/g, '$1')]
+const withDefaults = ([name, value, row]: NamedValue): NamedValue => [
+  name,
+  value.replace(/\$\{[\w.-]+:-?([^{}]*)\}/g, '$1'),
+  row,
+]
 
 const read = (path: string): string => withPlainLines(readText(path, IF_SKIPPED) ?? '')
 
-function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
+function pairsIn(path: string, documents: YamlNode[]): readonly NamedValue[] {
   const text = read(path)
+  if (isOwnFile(text)) return []
   if (path.endsWith('.properties')) {
     const { Properties } = propertiesParser()
     // Invalid `\u` escapes are neutralized, because the parser would give up at a path such as `C:\users`.
@@ -105,25 +114,23 @@ function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
       .getProperties()
       .map(({ key, value }) => [key, value.trim().replace(/^(["'])(.*)\1$/s, '$2')])
   }
-  if (/\.(?:toml|ini)$/.test(path)) return text.split('\n').flatMap(assignedIn)
+  if (/\.(?:toml|ini)$/.test(path)) return text.split(/^(?=\[)/m).flatMap(valuesOfSection)
   const own = parseYamlNodes(path, text, true)
   documents.push(...own)
-  const pairs = own.flatMap(document => pairsBelow(document, 'value'))
+  const pairs = own.flatMap(document => valuesBelow(document))
   const isData = path.endsWith('.json') && text.length > MAX_JSON_LENGTH
   return isData ? pairs.filter(([name, value]) => declaredCredentialsIn(name, value).length > 0) : pairs
 }
 
-/** Lists the values below a YAML node, each named after its nearest key. Replay tokens contain these names. */
-function pairsBelow({ text, items = [], fields }: YamlNode, name: string): readonly Pair[] {
-  if (text !== undefined) return [[name, text]]
-  if (fields !== undefined) return [...fields].flatMap(([key, node]) => pairsBelow(node, key))
-  return items.flatMap((item): readonly Pair[] => {
-    const assigned = /^(\w+)=(.*)$/s.exec(item.text ?? '')
-    return assigned === null ? pairsBelow(item, name) : [[assigned[1]!, assigned[2]!]]
-  })
+/** A section of TOML or INI is a row, and one such as `[[accounts]]` is in a list. */
+function valuesOfSection(section: string): readonly NamedValue[] {
+  const values = section.split('\n').flatMap(assignedIn)
+  const [header = ''] = /^\[.*\]/.exec(section) ?? []
+  const fields = () => values.map(([name, value]) => [[header, name], value] as const)
+  return values.map(([name, value]) => [name, value, { isListed: header.startsWith('[['), fields }])
 }
 
-function composeVariables(document: YamlNode): readonly Pair[] {
+function composeVariables(document: YamlNode): readonly NamedValue[] {
   if (servicesIn(document) === undefined) return []
   // Masks must not depend on the shell, or a token would not replay in another one.
   const project = new ComposeProject({ shell: () => undefined, exists: isPlainFile, read, isLenient: true })
@@ -135,7 +142,7 @@ function composeVariables(document: YamlNode): readonly Pair[] {
     .map(([name, value]) => [name, textIfKnown(value) ?? ''])
 }
 
-function unlessRefused(parse: () => readonly Pair[]): readonly Pair[] {
+function unlessRefused(parse: () => readonly NamedValue[]): readonly NamedValue[] {
   try {
     return parse()
   } catch (error) {

@@ -1,9 +1,11 @@
 /**
  * Keeps secrets out of the input that tokens and plan files store. A reference such as
  * `{{secret:source=environment&name=API_KEY}}` stands in place of the value, and a replay reads the value from that
- * source again. The fields of a reference and the order of `secretPartsOf` are part of the stored formats.
+ * source again. If a position in a file names the value, the reference also describes its row. The fields
+ * of a reference and the order of `secretPartsOf` are part of the stored formats.
  */
 import { isAbsolute, relative, resolve, sep } from 'node:path'
+import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import { isEnvFile, isExampleFile, isSecretName } from '../../../base/secrets/env-file.ts'
 import { inJson, isOrdinaryPathOf, isRandom, secretPartsOf } from '../../../base/secrets/secret-forms.ts'
 import {
@@ -14,12 +16,14 @@ import {
   searchedSecrets,
 } from '../../../base/secrets/secrets.ts'
 import { literalPattern, wordPattern } from '../../../base/secrets/spellings.ts'
+import { listed } from '../../../base/text/words.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { isPlainFile } from '../../../formats/read-text.ts'
 import { addSecretsOfEnvFile } from '../env-files.ts'
 import { repositoryOf } from '../project-files.ts'
 import { noteFileRead } from './file-settings.ts'
 import { withInputTexts } from './input-texts.ts'
+import { isSameRow, rowDigestOf } from './row-digest.ts'
 
 const REFERENCES = /\{\{secret:(source=[^{}]*)\}\}/g
 const FILE = 'file:'
@@ -46,20 +50,23 @@ const folderOf = (workload: string): string => resolve(folders.get(workload) ?? 
 export const sourceFrom = (workload: string, { source }: KnownSecret): string =>
   source.startsWith(FILE) ? FILE + relative(folderOf(workload), source.slice(FILE.length)).replaceAll(sep, '/') : source
 
-const valuesOf = (name: string, source: string): readonly string[] =>
-  projectSecretsKnown().flatMap(one => (one.name === name && one.source === source ? one.value : []))
+const secretsNamed = (name: string, source: string): readonly KnownSecret[] =>
+  projectSecretsKnown().filter(one => one.name === name && one.source === source)
 
 const isPublic = ({ name, value }: KnownSecret, part: string): boolean =>
   isOrdinaryPathOf(value, part) && !isSecretName(name)
 
 function referenceTo(secret: KnownSecret, workload: string, part: number, encoding: string): string {
-  const number = valuesOf(secret.name, secret.source).indexOf(secret.value) + 1
+  const alike = secretsNamed(secret.name, secret.source)
+  const number = alike.indexOf(secret) + 1
+  const { row } = secret
   const fields = new URLSearchParams({
     source: sourceFrom(workload, secret),
     name: secret.name,
     ...(number > 1 && { number: String(number) }),
     ...(part > 0 && { part: String(part) }),
     ...(encoding !== 'plain' && { encoding }),
+    ...(row !== undefined && (row.isListed || alike.length > 1) && { row: rowDigestOf(row) }),
   })
   return `{{secret:${String(fields)}}}`
 }
@@ -100,25 +107,63 @@ export const withLostReferences = <T>(operations: T): T =>
  * @throws TrialError('config') if a value is not available
  */
 export const withSecretValues = <T>(workload: string, operations: T): T =>
-  withInputTexts(operations, text => text.replace(REFERENCES, (_, fields: string) => valueOf(workload, fields)))
+  withInputTexts(operations, text =>
+    text.replace(REFERENCES, (_, fields: string) => valueOf(workload, referenceIn(fields))),
+  )
 
-function valueOf(workload: string, fields: string): string {
-  const reference = Object.fromEntries(new URLSearchParams(fields))
-  const { source = '', name = '', number = '1', part = '0', encoding = 'plain' } = reference
+type Reference = Readonly<Partial<Record<'source' | 'name' | 'number' | 'part' | 'encoding' | 'row', string>>>
+
+const referenceIn = (fields: string): Reference => Object.fromEntries(new URLSearchParams(fields))
+
+function referencesIn(operations: unknown): readonly Reference[] {
+  const found = new Set<string>()
+  withInputTexts(operations, text => text.replace(REFERENCES, (all, fields: string) => (found.add(fields), all)))
+  return [...found].map(referenceIn)
+}
+
+/** What a version must understand to replay stored operations. */
+export type ReferenceFormat = 'none' | 'plain' | 'rows'
+
+export function referenceFormatOf(operations: unknown): ReferenceFormat {
+  const references = referencesIn(operations)
+  return references.length === 0 ? 'none' : references.some(({ row }) => row !== undefined) ? 'rows' : 'plain'
+}
+
+/** A replay of these stored operations must not pass if it has sent the value of another row than the failure did. */
+export function whyOtherRows(workload: string, operations: unknown): UnknownReason | undefined {
+  const changed = referencesIn(operations).filter(
+    one => one.row !== undefined && !isSameRow(secretOf(workload, one)?.row, one.row),
+  )
+  if (changed.length === 0) return undefined
+  const places = new Set(changed.map(({ name, source }) => `${name} in ${fileOf(source)}`))
+  return coded(
+    'outdated-input',
+    `the input names ${listed([...places])} by position, and that row has changed, so it may not reach the bug`,
+  )
+}
+
+const fileOf = (source = ''): string | undefined => (source.startsWith(FILE) ? source.slice(FILE.length) : undefined)
+
+function secretOf(workload: string, { source = '', name = '', number = '1' }: Reference): KnownSecret | undefined {
+  const file = fileOf(source)
+  const own = secretsNamed(name, file === undefined ? source : FILE + readFile(file, folderOf(workload)))
+  // CI has a variable in its environment that a laptop has in `.env`.
+  const elsewhere = new Map(projectSecretsKnown().flatMap(one => (one.name === name ? [[one.value, one]] : [])))
+  return (own.length === 0 && elsewhere.size === 1 ? [...elsewhere.values()] : own)[Number(number) - 1]
+}
+
+function valueOf(workload: string, reference: Reference): string {
+  const { source = '', name = '', part = '0', encoding = 'plain' } = reference
   if (source === LOST)
     throw new TrialError(
       'config',
       'the input of this trial has a secret in an encoding to which a token cannot refer',
       'run the campaign again with its seed',
     )
-  const file = source.startsWith(FILE) ? source.slice(FILE.length) : undefined
-  const values = valuesOf(name, file === undefined ? source : FILE + readFile(file, folderOf(workload)))
-  // CI has a variable in its environment that a laptop has in `.env`.
-  const elsewhere = new Set(projectSecretsKnown().flatMap(one => (one.name === name ? one.value : [])))
-  const value = (values.length === 0 && elsewhere.size === 1 ? [...elsewhere] : values)[Number(number) - 1]
-  const text = value === undefined ? undefined : secretPartsOf(value)[Number(part)]
+  const secret = secretOf(workload, reference)
+  const text = secret && secretPartsOf(secret.value)[Number(part)]
   if (text !== undefined && Object.hasOwn(ENCODINGS, encoding)) return ENCODINGS[encoding]!(text)
-  const where = file ?? (source === 'environment' ? 'the environment' : 'the definition')
+  const where = fileOf(source) ?? (source === 'environment' ? 'the environment' : 'the definition')
   throw new TrialError(
     'config',
     `the input of this trial has a secret, ${name} from ${where}, which is not available here`,

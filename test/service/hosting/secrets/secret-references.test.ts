@@ -14,6 +14,7 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { noteFileRead } from '../../../../src/service/hosting/secrets/file-settings.ts'
 import {
   noteFolderOf,
+  whyOtherRows,
   withLostReferences,
   withReferences,
   withSecretValues,
@@ -163,4 +164,66 @@ it('the token of a definition with secrets has no digests, even if its input has
 
 it('there is no token if no reference can restore the text', () => {
   expect(tokenWith('DUMMY9fQ2xLw7Zp', btoa('a:DUMMY9fQ2xLw7Zp'))).toBeUndefined()
+})
+
+/** Registers the file as the only source of secrets, as a new process would. */
+function fixture(file: string, content: unknown): void {
+  forgetSecrets()
+  const folder = emptyFolder()
+  writeFileSync(join(folder, file), typeof content === 'string' ? content : JSON.stringify(content))
+  noteFolderOf('shop', folder)
+  noteFileRead(join(folder, file))
+}
+
+const EURO = { id: IDS[0], currency: 'EUR' }
+const YEN = { id: IDS[1], currency: 'JPY' }
+const nested = ({ id, currency }: typeof YEN) => ({ currency, cards: [{ id }] })
+const toml = (...rows: (typeof YEN)[]): string =>
+  rows.map(({ id, currency }) => `[[accounts]]\nid = "${id}"\ncurrency = "${currency}"\n`).join('')
+
+it.each([
+  ['two rows are swapped', 'accounts.json', [EURO, YEN], [YEN, EURO]],
+  ['the only row gets another before it', 'accounts.json', [YEN], [EURO, YEN]],
+  ['a field of the row changes', 'accounts.json', [EURO, YEN], [EURO, { ...YEN, currency: 'USD' }]],
+  ['the rows around it are swapped', 'accounts.json', [EURO, YEN].map(nested), [YEN, EURO].map(nested)],
+  [
+    'two keys are swapped',
+    'accounts.json',
+    { a: { id: IDS[0] }, b: { id: IDS[1] } },
+    { b: { id: IDS[1] }, a: { id: IDS[0] } },
+  ],
+  ['two sections are swapped', 'accounts.toml', toml(EURO, YEN), toml(YEN, EURO)],
+])('a replay cannot pass after %s', (_, file, before, after) => {
+  fixture(file, before)
+  const stored = withReferences('shop', operationsWith(YEN.id))
+  expect(whyOtherRows('shop', stored)).toBeUndefined()
+  fixture(file, after)
+  expect(whyOtherRows('shop', stored)).toEqual({ reasonCode: 'outdated-input', reason: expect.stringContaining(file) })
+})
+
+it('a reference depends on no secret of its row, and outlasts their rotation and new rows after it', () => {
+  const storedWith = (id: string | undefined, pin: string, code: string) => {
+    fixture('accounts.json', [{ pin, code, ...YEN, id }])
+    setVariable('CODE', code)
+    return withReferences('shop', operationsWith(id))
+  }
+  const stored = storedWith(IDS[0], '4711', 'winter')
+  expect(stored).toEqual(storedWith(IDS[1], '1234', 'summer'))
+  fixture('accounts.json', [{ ...YEN, code: 'autumn', pin: '0815' }, EURO])
+  expect(whyOtherRows('shop', stored)).toBeUndefined()
+})
+
+it('only a token that describes a row has the format t7, and a reference of t6 still gets its value', async () => {
+  fixture('accounts.json', [EURO, YEN])
+  const digests = { events: '0'.repeat(16), history: '0'.repeat(16), eventCount: 1 }
+  const older = operationsWith('{{secret:source=file%3Aaccounts.json&name=id&number=2}}')
+  for (const [operations, format] of [
+    [operationsWith(YEN.id), 't7'],
+    [older, 't6'],
+  ] as const) {
+    const token = tokenOf({ ...PLAN, workload: 'shop', operations }, digests, undefined)!
+    const stored = decodeToken(token).plan.operations
+    expect([token.slice(0, 2), withSecretValues('shop', stored)]).toEqual([format, operationsWith(YEN.id)])
+    expect(whyOtherRows('shop', stored)).toBeUndefined()
+  }
 })

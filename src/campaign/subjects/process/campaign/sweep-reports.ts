@@ -25,7 +25,11 @@ import type { ProcessCandidate } from '../../../../plan/sweep/candidate.ts'
 import type { ReportableViolation } from '../confirm.ts'
 import { experimentText } from '../../../../plan/sweep/experiment.ts'
 import { experimentToken } from '../../../../stored/tokens/experiment-token.ts'
-import { withLostReferences, withReferences } from '../../../../service/hosting/secrets/secret-references.ts'
+import {
+  referenceFormatOf,
+  withLostReferences,
+  withReferences,
+} from '../../../../service/hosting/secrets/secret-references.ts'
 import { isOfStart } from '../../../../config/injection-point.ts'
 import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
 import type { Failure } from '../sweep-failures.ts'
@@ -256,7 +260,7 @@ export function replayOf(
 ): { readonly token: string; readonly command: string } {
   const stored = withLostReferences(withReferences(workload.name, input))
   const pinned = { workload: workload.name, anomaly, instances, experiments, metadata, conditions, variant }
-  const token = experimentToken({ ...pinned, input: stored }, stored !== input)
+  const token = experimentToken({ ...pinned, input: stored }, referenceFormatOf(stored))
   const isDefaultConfig = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const home = homeOf(workload, configFile, test)
   const definitionArguments = masked(words) ?? (isDefaultConfig ? [] : ['--config', pathHere(configFile)])

@@ -2,7 +2,7 @@
 import { declaredCredentialsIn, looksGenerated } from '../../../../base/secrets/credentials.ts'
 import { isHarmless, isSecretName } from '../../../../base/secrets/env-file.ts'
 import { isRandom } from '../../../../base/secrets/secret-forms.ts'
-import { addSecret, type KnownSecret } from '../../../../base/secrets/secrets.ts'
+import { addSecret, type KnownSecret, type Row } from '../../../../base/secrets/secrets.ts'
 import { FIRST_ID } from '../../../side-effects.ts'
 import { printedHeaders } from '../../../../formats/samples/read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, withId } from './sample-fields.ts'
@@ -19,6 +19,7 @@ interface Credential {
   readonly text: string
   /** It is too short or too plain to be masked outside its field. */
   readonly isWeak: boolean
+  readonly row: Row
 }
 
 /** A symbol stays in the copies of a feed or request, and is no field that a definition could set. */
@@ -33,14 +34,15 @@ function credentialsOf(samples: readonly SampleParts[]): readonly Credential[] {
   const found: Credential[] = []
   for (const sample of samples) {
     const fields = new Map([...fieldsOfSample(sample)].map(([path, field]) => [path.toLowerCase(), String(field)]))
+    const row: Row = { isListed: true, fields: () => [...fields].map(([path, value]) => [path.split('.'), value]) }
     mapFields(sample, (value, names) => {
       const field = String(value)
       const path = names.join('.')
       const secrets = secretsInField(field, names, fields)
-      for (const [name, text] of secrets) found.push({ path, name, field, text, isWeak: false })
+      for (const [name, text] of secrets) found.push({ path, name, field, text, isWeak: false, row })
       const name = tellingNames(names).at(-1) ?? ''
       if (secrets.length === 0 && isWeakCredential(name, field))
-        found.push({ path, name, field, text: field, isWeak: true })
+        found.push({ path, name, field, text: field, isWeak: true, row })
       return value
     })
   }
@@ -114,7 +116,12 @@ export function maskSamples(samples: readonly SampleParts[], varied: readonly st
   const secrets = credentials
     .filter(({ isWeak }) => !isWeak)
     .flatMap(one =>
-      (varied.includes(one.path) ? piecesAroundId(one) : [one.text]).map(value => ({ name: one.name, value, source })),
+      (varied.includes(one.path) ? piecesAroundId(one) : [one.text]).map(value => ({
+        name: one.name,
+        value,
+        source,
+        row: one.row,
+      })),
     )
   secrets.forEach(addSecret)
   for (const { isWeak, path, name, text } of credentials)

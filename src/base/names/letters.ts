@@ -1,5 +1,5 @@
 /** Writes bytes as letters and digits with a checksum, so that a double click selects them and a typo is noticed. */
-import { mixString } from '../../base/random.ts'
+import { mixString } from '../random.ts'
 
 const LETTERS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const BASE = BigInt(LETTERS.length)

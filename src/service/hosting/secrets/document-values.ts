@@ -1,0 +1,37 @@
+/** Lists the values of a YAML or JSON document, each with its name and its row. */
+import type { Row } from '../../../base/secrets/secrets.ts'
+import type { YamlNode } from '../../../formats/yaml-nodes.ts'
+
+export type NamedValue = readonly [name: string, value: string, row?: Row | undefined]
+
+type Fields = ReturnType<Row['fields']>
+
+/** The fields of an item of a list. Items of a list within it are rows of their own, unless they are plain values. */
+function fieldsOf({ text, items = [], fields }: YamlNode, path: readonly string[]): Fields {
+  if (text !== undefined) return [[path, text]]
+  if (fields !== undefined) return [...fields].flatMap(([key, node]) => fieldsOf(node, [...path, key]))
+  return items.flatMap(item => (item.text === undefined ? [] : fieldsOf(item, path)))
+}
+
+/** Outside of lists, the row of a value is the plain values of its own map. */
+const rowOfMap = (fields: ReadonlyMap<string, YamlNode>, path: readonly string[]): Row => ({
+  isListed: false,
+  fields: () => [...fields].flatMap(([key, node]) => (node.text === undefined ? [] : fieldsOf(node, [...path, key]))),
+})
+
+/** Each value is named after its nearest key. Replay tokens contain these names. */
+export function valuesBelow(node: YamlNode, path: readonly string[] = [], row?: Row): readonly NamedValue[] {
+  const { text, items = [], fields } = node
+  if (text !== undefined) return [[path.at(-1) ?? 'value', text, row]]
+  if (fields !== undefined) {
+    const own = row?.isListed ? row : rowOfMap(fields, path)
+    return [...fields].flatMap(([key, inner]) => valuesBelow(inner, [...path, key], own))
+  }
+  const around = (): Fields => (row?.isListed ? row.fields() : [])
+  return items.flatMap((item): readonly NamedValue[] => {
+    const assigned = /^(\w+)=(.*)$/s.exec(item.text ?? '')
+    // As in the `environment` of a compose file, such a list stands for a map.
+    if (assigned !== null) return [[assigned[1]!, assigned[2]!, row]]
+    return valuesBelow(item, path, { isListed: true, fields: () => [...around(), ...fieldsOf(item, path)] })
+  })
+}

@@ -1,0 +1,45 @@
+/**
+ * Describes the row of a secret without its secrets, so that a replay notices if another row has moved to its position.
+ * A digest is a hash of the fields, followed by the positions of those whose values it leaves out, as in `9f2c.0.3`. So a
+ * replay leaves out the same ones, whichever secrets its machine has. This is part of the stored formats.
+ */
+import { createHash } from 'node:crypto'
+import { credentialsIn } from '../../../base/secrets/credentials.ts'
+import { isSecretName } from '../../../base/secrets/env-file.ts'
+import { secretPartsOf } from '../../../base/secrets/secret-forms.ts'
+import { type Row, searchedSecrets } from '../../../base/secrets/secrets.ts'
+import { mayBeToken } from '../../../base/secrets/url-tokens.ts'
+
+/** Too few to confirm the guess of a secret that was not recognized. */
+const HASH_DIGITS = 4
+
+type Field = ReturnType<Row['fields']>[number]
+
+/** The order of the fields means nothing. A key may be an id, which changes as a secret does. */
+const sortedFields = (row: Row): readonly Field[] =>
+  row
+    .fields()
+    .map(([path, value]): Field => [path.map(key => (mayBeToken(key) ? '*' : key)), value])
+    .sort(([a], [b]) => Number(a.join() > b.join()) - Number(a.join() < b.join()))
+
+function digestOf(fields: readonly Field[], secret: readonly number[]): string {
+  const open = fields.map(([path, value], at) => [path, secret.includes(at) ? null : value])
+  return [createHash('sha256').update(JSON.stringify(open)).digest('hex').slice(0, HASH_DIGITS), ...secret].join('.')
+}
+
+export function rowDigestOf(row: Row): string {
+  const parts = searchedSecrets().flatMap(({ value }) => secretPartsOf(value))
+  const isSecret = ([path, value]: Field): boolean =>
+    isSecretName(path.at(-1) ?? '') ||
+    credentialsIn('', value).length > 0 ||
+    mayBeToken(value) ||
+    parts.some(part => value.includes(part))
+  const fields = sortedFields(row)
+  return digestOf(
+    fields,
+    fields.flatMap((field, at) => (isSecret(field) ? at : [])),
+  )
+}
+
+export const isSameRow = (row: Row | undefined, digest: string): boolean =>
+  row !== undefined && digestOf(sortedFields(row), digest.split('.').slice(1).map(Number)) === digest
