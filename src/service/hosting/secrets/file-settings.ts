@@ -40,7 +40,7 @@ export const settingsOf = (
 export const secretsOf = (setting: FoundSetting): readonly KnownSecret[] =>
   secretsIn(setting).map(value => ({ name: setting.name, value, source: setting.source, row: setting.row }))
 
-const assignedIn = (text: string): readonly NamedValue[] =>
+const assignedIn = (text: string): readonly (readonly [name: string, value: string])[] =>
   assignmentsIn(text).map(one => [one.name, unexpanded(upToClosingQuote(one))])
 
 /**

@@ -61,7 +61,9 @@ it.each([
   const sink = `POST ${url}`
   const line = new Sinks({ sinks: {}, writes: [] }).line(sink, { optional: true })
   expect(masked(line)).toBe(`'POST ${pattern}': { optional: true }`)
-  expect(new Sinks({ sinks: { [`POST ${pattern}`]: { optional: true } }, writes: [] }).of(sink).optional).toBe(true)
+  expect(
+    new Sinks({ sinks: { [`POST ${pattern}`]: { role: 'result', optional: true } }, writes: [] }).of(sink).optional,
+  ).toBe(true)
 })
 
 it.each([TOKEN, 'aBcDeFgHiJkLmNoP', '[path]', '[path~2]', '[HOOK.path]', '[masked:abcdefghijkl]'])(
