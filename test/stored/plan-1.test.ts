@@ -5,7 +5,7 @@ import { behaviourOf, NEWEST_REVISION } from '../../src/config/revision.ts'
 import { type Plan, PLAN_FORMAT } from '../../src/plan/plan.ts'
 import { encodeToken } from '../../src/stored/tokens/token.ts'
 import { decodeToken } from '../../src/stored/tokens/decode-token.ts'
-import { FORMAT_WITH_REFERENCES, parsePlanFile, type PlanFile } from '../../src/stored/plans/plan-file.ts'
+import { FORMAT_WITH_ROWS, parsePlanFile, type PlanFile } from '../../src/stored/plans/plan-file.ts'
 import { drawn } from '../plan/fixture.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
 import { without } from '../../src/base/without.ts'
@@ -72,8 +72,8 @@ it('a plan that does not repeat the format of its file gets a token', () => {
 })
 
 it('a file of a later format is refused as such, and not as damaged', () => {
-  const file = JSON.stringify({ format: FORMAT_WITH_REFERENCES + 1, plan: { renamed: true } })
-  expect(() => parsePlanFile(file, 'plan.json')).toThrow(`has plan format ${FORMAT_WITH_REFERENCES + 1}`)
+  const file = JSON.stringify({ format: FORMAT_WITH_ROWS + 1, plan: { renamed: true } })
+  expect(() => parsePlanFile(file, 'plan.json')).toThrow(`has plan format ${FORMAT_WITH_ROWS + 1}`)
 })
 
 it('a stored plan gets the settings that it lacks', () => {

@@ -3,7 +3,7 @@ import { unescape } from 'node:querystring'
 import { isSecretName } from './env-file.ts'
 import type { FieldSecret } from './field-secrets.ts'
 import { isOwnName, isOwnWordAt } from './own-words.ts'
-import { isRunName, runNamesIn, type Span } from './run-names.ts'
+import { isRunName, runNamesIn, type NameSpan } from './run-names.ts'
 import { formsOf, isRandom, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch } from './spellings.ts'
 
@@ -146,7 +146,7 @@ export class Masker {
   private replaced(text: string, kind: TextKind, maskOf: MaskOf): string {
     let shown = ''
     let end = 0
-    let names: readonly Span[] | undefined
+    let names: readonly NameSpan[] | undefined
     // Secrets may overlap, so the search goes on within each one.
     for (let found = this.search.next(text, 0); found !== undefined; found = this.search.next(text, found.at + 1)) {
       const { at, matches } = found

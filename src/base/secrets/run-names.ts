@@ -25,9 +25,9 @@ export function noteReportFolder(out: string): void {
 
 export const isRunName = (word: string): boolean => noted.has(word) || isIntactName(word)
 
-export type Span = readonly [from: number, to: number]
+export type NameSpan = readonly [from: number, to: number]
 
-export function runNamesIn(text: string): readonly Span[] {
+export function runNamesIn(text: string): readonly NameSpan[] {
   const words = [...text.matchAll(/[rc]\d-[\w-]+|\w+/g)].filter(([word]) => isRunName(word))
   const paths = [...folders].flatMap(pattern => [...text.matchAll(new RegExp(pattern, 'g'))])
   return [...words, ...paths].map(found => [found.index, found.index + found[0].length])

@@ -21,11 +21,11 @@ export interface KnownSecret {
   readonly source: SecretSource
   /** It is masked only beside its name, because it is too short or too plain to be searched for by itself. */
   readonly isWeak?: true
-  readonly row?: Row | undefined
+  readonly row?: SecretRow | undefined
 }
 
 /** The fields around a value in its file, which show whether a position still has the same thing. */
-export interface Row {
+export interface SecretRow {
   /** It is in a list, so its position counts even while it is the only one. */
   readonly isListed: boolean
   /** Each has the keys that lead to it. */

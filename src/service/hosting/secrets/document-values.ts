@@ -1,10 +1,10 @@
 /** Lists the values of a YAML or JSON document, each with its name and its row. */
-import type { Row } from '../../../base/secrets/secrets.ts'
+import type { SecretRow } from '../../../base/secrets/secrets.ts'
 import type { YamlNode } from '../../../formats/yaml-nodes.ts'
 
-export type NamedValue = readonly [name: string, value: string, row?: Row | undefined]
+export type NamedValue = readonly [name: string, value: string, row?: SecretRow | undefined]
 
-type Fields = ReturnType<Row['fields']>
+type Fields = ReturnType<SecretRow['fields']>
 
 /** The fields of an item of a list. Items of a list within it are rows of their own, unless they are plain values. */
 function fieldsOf({ text, items = [], fields }: YamlNode, path: readonly string[]): Fields {
@@ -14,13 +14,13 @@ function fieldsOf({ text, items = [], fields }: YamlNode, path: readonly string[
 }
 
 /** Outside of lists, the row of a value is the plain values of its own map. */
-const rowOfMap = (fields: ReadonlyMap<string, YamlNode>, path: readonly string[]): Row => ({
+const rowOfMap = (fields: ReadonlyMap<string, YamlNode>, path: readonly string[]): SecretRow => ({
   isListed: false,
   fields: () => [...fields].flatMap(([key, node]) => (node.text === undefined ? [] : fieldsOf(node, [...path, key]))),
 })
 
 /** Each value is named after its nearest key. Replay tokens contain these names. */
-export function valuesBelow(node: YamlNode, path: readonly string[] = [], row?: Row): readonly NamedValue[] {
+export function valuesBelow(node: YamlNode, path: readonly string[] = [], row?: SecretRow): readonly NamedValue[] {
   const { text, items = [], fields } = node
   if (text !== undefined) return [[path.at(-1) ?? 'value', text, row]]
   if (fields !== undefined) {

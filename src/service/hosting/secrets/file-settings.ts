@@ -7,7 +7,7 @@ import { declaredCredentialsIn, secretsIn, type SettingValue } from '../../../ba
 import { isEnvFile, isExampleFile } from '../../../base/secrets/env-file.ts'
 import { LimitError, warnOfSkipped } from '../../../base/files/input-limits.ts'
 import { onReload } from '../../../base/runtime/reload.ts'
-import { addSecret, type KnownSecret, type Row, type SecretSource } from '../../../base/secrets/secrets.ts'
+import { addSecret, type KnownSecret, type SecretRow, type SecretSource } from '../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { ComposeProject, servicesIn } from '../../../formats/compose-services.ts'
 import { assignmentsIn, unexpanded, upToClosingQuote } from '../../../formats/env-file.ts'
@@ -28,7 +28,7 @@ const IF_SKIPPED = 'its secrets are not masked'
 
 export interface FoundSetting extends SettingValue {
   readonly source: SecretSource
-  readonly row?: Row | undefined
+  readonly row?: SecretRow | undefined
 }
 
 export const settingsOf = (

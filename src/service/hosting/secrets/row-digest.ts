@@ -7,16 +7,16 @@ import { createHash } from 'node:crypto'
 import { credentialsIn } from '../../../base/secrets/credentials.ts'
 import { isSecretName } from '../../../base/secrets/env-file.ts'
 import { secretPartsOf } from '../../../base/secrets/secret-forms.ts'
-import { type Row, searchedSecrets } from '../../../base/secrets/secrets.ts'
+import { type SecretRow, searchedSecrets } from '../../../base/secrets/secrets.ts'
 import { mayBeToken } from '../../../base/secrets/url-tokens.ts'
 
 /** Too few to confirm the guess of a secret that was not recognized. */
 const HASH_DIGITS = 4
 
-type Field = ReturnType<Row['fields']>[number]
+type Field = ReturnType<SecretRow['fields']>[number]
 
 /** The order of the fields means nothing. A key may be an id, which changes as a secret does. */
-const sortedFields = (row: Row): readonly Field[] =>
+const sortedFields = (row: SecretRow): readonly Field[] =>
   row
     .fields()
     .map(([path, value]): Field => [path.map(key => (mayBeToken(key) ? '*' : key)), value])
@@ -27,7 +27,7 @@ function digestOf(fields: readonly Field[], secret: readonly number[]): string {
   return [createHash('sha256').update(JSON.stringify(open)).digest('hex').slice(0, HASH_DIGITS), ...secret].join('.')
 }
 
-export function rowDigestOf(row: Row): string {
+export function rowDigestOf(row: SecretRow): string {
   const parts = searchedSecrets().flatMap(({ value }) => secretPartsOf(value))
   const isSecret = ([path, value]: Field): boolean =>
     isSecretName(path.at(-1) ?? '') ||
@@ -41,5 +41,5 @@ export function rowDigestOf(row: Row): string {
   )
 }
 
-export const isSameRow = (row: Row | undefined, digest: string): boolean =>
+export const isSameRow = (row: SecretRow | undefined, digest: string): boolean =>
   row !== undefined && digestOf(sortedFields(row), digest.split('.').slice(1).map(Number)) === digest

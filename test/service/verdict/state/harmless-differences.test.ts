@@ -1,6 +1,7 @@
 /** Tests that each harmless explanation of a difference excuses only what it explains. */
 import { afterEach, describe, expect, it } from 'vitest'
 import { addSecret, forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
+import { RunCredentials } from '../../../../src/service/hosting/secrets/run-credentials.ts'
 import { learnEndpoints } from '../../../../src/service/verdict/baseline/endpoints.ts'
 import { withoutFaults } from '../../../../src/service/verdict/observation/notes.ts'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'
@@ -207,8 +208,10 @@ describe('a secret in an address', () => {
   })
 
   it('is not in the list of what was compared', async () => {
-    const handle: Handler = ({ id }, world) => world.call('https://ada:pw@chat.test/hooks/fakeXk29Lq8Zp3', { id })
-    expect((await verdictOf({ handle }, SIX)).counts.state).toMatchObject([{ sink: 'POST https://chat.test/hooks/*' }])
+    const url = 'https://chat.test/hooks/fakeXk29Lq8Zp3'
+    new RunCredentials().calls({ method: 'POST', url, headers: {}, body: '' })
+    const { counts } = await verdictOf({ handle: ({ id }, world) => world.call(url, { id }) }, SIX)
+    expect(masked(counts.state)).toMatchObject([{ sink: 'POST https://chat.test/hooks/[path]' }])
   })
 })
 

@@ -2,7 +2,7 @@
 import { declaredCredentialsIn, looksGenerated } from '../../../../base/secrets/credentials.ts'
 import { isHarmless, isSecretName } from '../../../../base/secrets/env-file.ts'
 import { isRandom } from '../../../../base/secrets/secret-forms.ts'
-import { addSecret, type KnownSecret, type Row } from '../../../../base/secrets/secrets.ts'
+import { addSecret, type KnownSecret, type SecretRow } from '../../../../base/secrets/secrets.ts'
 import { FIRST_ID } from '../../../side-effects.ts'
 import { printedHeaders } from '../../../../formats/samples/read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, withId } from './sample-fields.ts'
@@ -19,7 +19,7 @@ interface Credential {
   readonly text: string
   /** It is too short or too plain to be masked outside its field. */
   readonly isWeak: boolean
-  readonly row: Row
+  readonly row: SecretRow
 }
 
 /** A symbol stays in the copies of a feed or request, and is no field that a definition could set. */
@@ -34,7 +34,10 @@ function credentialsOf(samples: readonly SampleParts[]): readonly Credential[] {
   const found: Credential[] = []
   for (const sample of samples) {
     const fields = new Map([...fieldsOfSample(sample)].map(([path, field]) => [path.toLowerCase(), String(field)]))
-    const row: Row = { isListed: true, fields: () => [...fields].map(([path, value]) => [path.split('.'), value]) }
+    const row: SecretRow = {
+      isListed: true,
+      fields: () => [...fields].map(([path, value]) => [path.split('.'), value]),
+    }
     mapFields(sample, (value, names) => {
       const field = String(value)
       const path = names.join('.')
