@@ -38,6 +38,12 @@ export const REASON_CODES = {
     "For several database names, install PostgreSQL, and write `postgres: { server: 'postgres' }`.",
     'If PostgreSQL ran out of sessions, use smaller connection pools or fewer `instances`.',
   ],
+  'read-only-path': [
+    'A real process has tried to change a path that [isolation](../reference/real-processes.md#files) keeps read-only.',
+    "Let it write to `{disk}` or into the project, as with `env: { EXPORT_DIR: '{disk}' }`. If it only creates a " +
+      'missing folder, create that folder first.',
+    "If it may change your real files there, add `isolate: { writable: ['PATH'] }`, or set `TRIAL_WRITABLE=PATH`.",
+  ],
   'failing-write': [
     'A write fails for every record, even without faults.',
     'Add the missing migration, [seeded row](../reference/service-definition.md#seeded-rows) or ' +

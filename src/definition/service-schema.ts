@@ -162,7 +162,10 @@ export const serviceSchema = fields(
     ...COMMON_FIELDS,
     ...PROGRAM_FIELDS,
     services: byName(program, "give programs by their host names: { prices: { entry: 'prices.js' } }"),
-    isolate: z.union([z.boolean(), fields({}, { passThrough: checkedByUse })], `give \`false\`, or ${ISOLATE_EXAMPLE}`),
+    isolate: z.union(
+      [z.boolean(), fields({}, { passThrough: checkedByUse, writable: checkedByUse })],
+      `give \`false\`, or ${ISOLATE_EXAMPLE}`,
+    ),
     outageMs: waitMs,
     recoveryMs: waitMs,
     feeds: z.array(fedTopic, `give a list: ${FEEDS_EXAMPLE}`),

@@ -22,7 +22,7 @@ export function removeFolders(): void {
 /** Creates an empty folder, which exists until `removeFolders`. */
 export const emptyFolder = (): string => folderIn(tmpdir())
 
-/** Here a test sees what a `command` writes. A temporary folder would be below its layer. */
+/** Here a test sees what a `command` writes, because the command line gets it as TRIAL_WRITABLE. */
 export const REAL_FILES = process.platform === 'linux' ? '/dev/shm' : tmpdir()
 
 export const realFolder = (): string => folderIn(REAL_FILES)
@@ -37,7 +37,7 @@ function environment(): NodeJS.ProcessEnv {
   // VITEST_WORKER_ID changes with each file, which would replace the warm process.
   const omitted = ['TRIAL_PROFILE', 'FORCE_COLOR', 'GITHUB_STEP_SUMMARY', 'VITEST_WORKER_ID', 'VITEST_POOL_ID']
   const kept = Object.entries(process.env).filter(([name]) => !omitted.includes(name))
-  return { ...Object.fromEntries(kept), NO_COLOR: '1' }
+  return { ...Object.fromEntries(kept), NO_COLOR: '1', TRIAL_WRITABLE: REAL_FILES }
 }
 
 function run(cwd: string, args: readonly string[], program = process.execPath): Promise<Outcome> {

@@ -38,7 +38,9 @@ function checkCommand({ command, entry }: ProgramDefinition, refuse: Refuse): vo
 
 function checkIsolation({ isolate = true, command }: ServiceDefinition, refuse: Refuse): void {
   if (typeof isolate === 'boolean') return
-  const { passThrough = [] } = isolate
+  const { passThrough = [], writable = [] } = isolate
+  if (!Array.isArray(writable) || !writable.every(path => typeof path === 'string' && path !== ''))
+    refuse('has a `writable` that is no list of paths', "for example isolate: { writable: ['/mnt/scratch'] }")
   // The value is not shown, since a URL may have a password.
   if (!Array.isArray(passThrough) || !passThrough.every(parseAddress))
     refuse('has a `passThrough` that is no list of HOST:PORT', `for example isolate: ${ISOLATE_EXAMPLE}`)

@@ -210,6 +210,12 @@ export interface IsolationDefinition {
    * @example ['localhost:5672']
    */
   readonly passThrough?: readonly string[]
+  /**
+   * Real files and folders that a `command` or `setup` may change. The trial neither compares nor resets them.
+   * @default []
+   * @example ['/mnt/scratch']
+   */
+  readonly writable?: readonly string[]
 }
 
 /** The argument of `defineService`: a service that takes requests needs no feeds. */
@@ -236,7 +242,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   /**
    * Runs each instance of a `command` in a network namespace, where every address leads to the trial or is refused.
    * Where the system has none, no process starts without `--allow-unisolated`. What a `command` or `setup` writes to
-   * the project is thrown away. With `false`, a `command` reaches any server, and both change files.
+   * files is thrown away or refused. With `false`, a `command` reaches any server, and both change files.
    * @default true
    */
   readonly isolate?: boolean | IsolationDefinition

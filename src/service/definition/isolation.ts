@@ -1,6 +1,6 @@
 /**
  * Reads the option `isolate` of a service's definition. Isolated processes can only reach the trial's servers, and the
- * real servers whose addresses `passThrough` lists.
+ * real servers whose addresses `passThrough` lists. They change only the real files that `writable` lists.
  */
 import type { Switches } from '../../config/switches.ts'
 import type { ServiceDefinition } from './definition.ts'
@@ -27,6 +27,10 @@ export const isIsolated = ({ isolate }: Pick<ServiceDefinition, 'isolate'>, swit
 /** The real servers that the service may connect to. */
 export const passThroughOf = ({ isolate }: Pick<ServiceDefinition, 'isolate'>): readonly Address[] =>
   typeof isolate === 'object' ? (isolate.passThrough ?? []).flatMap(text => parseAddress(text) ?? []) : []
+
+/** The real files and folders that the service may change, as the definition spells them. */
+export const writableOf = ({ isolate }: Pick<ServiceDefinition, 'isolate'>): readonly string[] =>
+  typeof isolate === 'object' ? (isolate.writable ?? []) : []
 
 /** Whether the list has this address. Without a port, any port of the host matches. */
 export const includesAddress = (addresses: readonly Address[], host: string, port: number | undefined): boolean =>

@@ -138,8 +138,11 @@ function attributed(checked: CheckedTrial, outcome: CheckOutcome): CheckResult {
 /**
  * A request that the simulated cluster does not support may be the cause of any finding, so only a service that passes
  * despite it keeps its verdict. A service that rejects the large records of `recordSize` has not been tested with them.
+ * After a write that isolation has refused, the service has not done what it would do elsewhere.
  */
 function trusted({ definition, trial, references, activity }: CheckedTrial, result: CheckResult): CheckResult {
+  const why = trial.realTime?.unknownReason
+  if (why?.reasonCode === 'read-only-path') return untrusted(result, why)
   const unsupported = coded('unsupported', activity.unsupported)
   if (references.rejectsLarge && isUnknownForLargeRecords(definition, result, trial.facts))
     return untrusted(result, unsupported ?? coded('large-record-rejected', REJECTED_LARGE))

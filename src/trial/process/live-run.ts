@@ -130,7 +130,10 @@ export class LiveRun {
       const beforeInput = this.backlog.length > 0 ? new Map() : processes.fileStamps()
       if ((feeds.length > 0 || cluster.takesRequests) && runner.canContinue) await work()
       await runner.finishWork()
-      await runner.stop(() => this.leftFiles(beforeInput))
+      await runner.stop(
+        () => this.leftFiles(beforeInput),
+        () => processes.refusedWrite(),
+      )
     } finally {
       signal?.removeEventListener('abort', interrupt)
       cluster.end()

@@ -60,9 +60,14 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   const common = { name: 'copier', instances: 1, feeds: [{ name: 'orders' }], allowed: ['handled-twice'] }
 
   it('have ended when an aborted campaign throws', async () => {
-    const file = join(realFolder(), 'pid')
+    const folder = realFolder()
+    const file = join(folder, 'pid')
     const program = `fs.writeFileSync(process.argv[1], String(process.pid)); require(process.argv[2])`
-    const workload = defineService({ ...common, command: [process.execPath, '-e', program, file, COPIER] })
+    const workload = defineService({
+      ...common,
+      command: [process.execPath, '-e', program, file, COPIER],
+      isolate: { writable: [folder] },
+    })
     const controller = new AbortController()
     const ended = runTrials({ workload, signal: controller.signal, report: 'never' }).catch((error: unknown) => error)
     const pid = await vi.waitUntil(() => existsSync(file) && Number(readFileSync(file, 'utf8')), 60_000)

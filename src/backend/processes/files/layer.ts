@@ -2,15 +2,16 @@
  * Covers folders with overlays in a mount namespace. Processes there see the user's files at their own paths, and their
  * writes go to a layer in the harness's folder. A folder that cannot have an overlay becomes read-only.
  */
-import { createHash } from 'node:crypto'
 import { chmodSync, chownSync, cpSync, existsSync, lstatSync, mkdirSync, mkdtempSync } from 'node:fs'
 import { readlinkSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { runInside, seenBy, tool } from '../namespace/holder.ts'
-import { type Mount, type MountNamespace, mountPointsOf } from '../namespace/mounts.ts'
+import { MountTable } from '../namespace/mount-table.ts'
+import { hashOf, type Mount, type MountNamespace } from '../namespace/mounts.ts'
 import type { ParentNamespace } from '../namespace/parent-namespace.ts'
 import { type ChangedFile, filesBelow } from './changed-files.ts'
 import { entriesOf, ifReadable, isWithin, realPathOf } from './paths.ts'
+import { fillReplacement } from './replaced-folder.ts'
 
 /** A larger file beside a mount point is read-only, because each run would have to copy it. */
 const MAX_COPIED_BYTES = 16 * 2 ** 20
@@ -38,13 +39,14 @@ export function storeFor({ disk, memory }: ParentNamespace, roots: readonly stri
 export class Layer {
   /** Holds what the processes have written. */
   readonly folder: string
-  /** The folders and files that have become read-only. */
-  readonly readOnly: readonly string[]
+  /** The folders and files that have no overlay, and so become read-only. */
+  readOnly: readonly string[] = []
   /** Why the first overlay could not be mounted. */
-  readonly problem: string | undefined
+  problem: string | undefined = undefined
   readonly roots: readonly string[]
   private readonly namespace: MountNamespace
-  private readonly overlaid: readonly string[]
+  /** The folders whose changes the layer holds. */
+  overlaid: readonly string[] = []
 
   /**
    * Mounts the overlays out of sight, since they would hide folders that later mounts need. `cover` puts them in place.
@@ -54,37 +56,70 @@ export class Layer {
     const store = storeFor(namespace.parent, roots)
     if (store === realPathOf(namespace.parent.memory)) return Layer.inMemory(namespace, roots, below)
     // Not every file system can hold a layer, such as that of a container, which is an overlay itself.
-    const onDisk = new Layer(namespace, roots, store, below, false)
+    const onDisk = new Layer(namespace, roots, store).stage(below, false)
     if (onDisk.problem === undefined || onDisk.readOnly.length > 0) return onDisk
     removeLayer(namespace.parent, onDisk.folder)
     return Layer.inMemory(namespace, roots, below)
   }
 
   static inMemory(namespace: MountNamespace, roots: readonly string[], below: Below): Layer {
-    return new Layer(namespace, roots, realPathOf(namespace.parent.memory), below, true)
+    return new Layer(namespace, roots, realPathOf(namespace.parent.memory)).stage(below, true)
   }
 
-  private constructor(
+  /**
+   * Mounts overlays in place, so they need no `cover`. A folder whose overlay fails stays as it is.
+   * @param folders none has a mount, a folder of the harness or the root of another layer below it
+   */
+  static inPlace(namespace: MountNamespace, folders: readonly string[], store: string, written?: string): Layer {
+    const layer = new Layer(namespace, folders, store)
+    const below = { layer: written, copies: undefined }
+    // A folder may have vanished by now.
+    const overlayOf = (path: string) => ifReadable(() => layer.overlayOf(layer.partsOf(path, [])[0]!, below, path))
+    namespace.tryToMount(folders.map(overlayOf).filter(mount => mount !== undefined))
+    const mounts = MountTable.of(namespace.held.pid)
+    layer.overlaid = folders.filter(path => namespace.isOwnOverlay(mounts.mountedAt(path)))
+    return layer
+  }
+
+  /**
+   * Prepares a new folder in the place of one that cannot have an overlay.
+   * @param kept the folders that `cover` may be given
+   */
+  static replacing(
     namespace: MountNamespace,
-    roots: readonly string[],
-    store: string,
-    below: Below,
-    isLastTry: boolean,
-  ) {
+    path: string,
+    written: string | undefined,
+    kept: readonly string[],
+  ): Layer {
+    const layer = new Layer(namespace, [path], realPathOf(namespace.parent.memory))
+    const upper = partFolder(layer.folder, path, 'upper')
+    const earlier = written && layer.seen(partFolder(written, path, 'upper'))
+    fillReplacement({ path, view: namespace.setAside(path, 'real'), stored: layer.seen(upper), earlier, kept })
+    namespace.bind(upper, layer.staged(path))
+    layer.overlaid = [path]
+    return layer
+  }
+
+  private constructor(namespace: MountNamespace, roots: readonly string[], store: string) {
     this.namespace = namespace
     this.roots = roots
     this.folder = join(store, basename(mkdtempSync(this.seen(join(store, 'layer-')))))
-    const mountPoints = [...mountPointsOf('self').keys()]
-    const parts = roots.flatMap(root => this.partsOf(root, mountPoints))
+  }
+
+  private stage(below: Below, isLastTry: boolean): this {
+    const { namespace, roots } = this
+    const { points } = MountTable.of('self')
+    const parts = roots.flatMap(root => this.partsOf(root, points))
     for (const root of roots) mkdirSync(this.seen(this.staged(root)), { recursive: true })
     const folders = parts.filter(({ kind }) => kind !== 'file')
     this.overlaid = folders.map(({ path }) => path)
-    this.problem = namespace.tryToMount(folders.map(part => this.overlayOf(part, below)))
-    const mounted = mountPointsOf(namespace.held.pid)
+    this.problem = namespace.tryToMount(folders.map(part => this.overlayOf(part, below, this.staged(part.path))))
+    const mounted = new Set(MountTable.of(namespace.held.pid).points)
     const failed = parts.filter(({ path }) => !mounted.has(this.staged(path)))
     const isGivenUp = failed.length === parts.length && !isLastTry
     this.readOnly = isGivenUp ? [] : failed.flatMap(({ path, kind }) => (kind === 'frame' ? [] : path))
     if (!isGivenUp) this.protect(failed)
+    return this
   }
 
   /**
@@ -95,11 +130,9 @@ export class Layer {
     const { roots, folder } = this
     const binds = replaced.filter(([path]) => roots.some(root => isWithin(path, root)))
     const hidesLayer = (root: string): number => Number(isWithin(folder, root))
-    const mount = (...words: readonly string[]) =>
-      runInside(this.namespace.held, [tool('mount'), '--no-mtab', ...words])
-    // `mount --all` would skip an overlay whose target has one already.
-    for (const [path, source] of binds) mount('--options', 'rbind,X-mount.mkdir', source, this.staged(path))
-    for (const root of roots.toSorted((a, b) => hidesLayer(a) - hidesLayer(b))) mount('--move', this.staged(root), root)
+    for (const [path, source] of binds) this.namespace.bind(source, this.staged(path))
+    for (const root of roots.toSorted((a, b) => hidesLayer(a) - hidesLayer(b)))
+      runInside(this.namespace.held, [tool('mount'), '--no-mtab', '--move', this.staged(root), root])
   }
 
   /** An overlay keeps each file that was opened for writing in its upper folder. */
@@ -138,7 +171,7 @@ export class Layer {
     return [{ path, kind: 'frame' }, ...parts]
   }
 
-  private overlayOf({ path, kind }: Part, below: Below): Mount {
+  private overlayOf({ path, kind }: Part, below: Below, target: string): Mount {
     const [lower, copies, upper, work] = ['lower', 'copies', 'upper', 'work'].map(name =>
       partFolder(this.folder, path, name),
     )
@@ -157,22 +190,19 @@ export class Layer {
     }
     // Without `volatile`, the end of each run would wait until the whole file system is flushed.
     const options = [`lowerdir=${[...earlier, lower].join(':')}`, `upperdir=${upper}`, `workdir=${work}`, 'volatile']
-    return ['trial', this.staged(path), 'overlay', [...options, ...(hasUserNamespace ? ['userxattr'] : [])].join()]
+    return [
+      this.namespace.overlaySource,
+      target,
+      'overlay',
+      [...options, ...(hasUserNamespace ? ['userxattr'] : [])].join(),
+    ]
   }
 
-  /** Shows these parts without an overlay. @throws Error if one of the user's is then writable */
+  /** Shows these parts without an overlay. `makeReadOnly` protects them afterwards. */
   private protect(parts: readonly Part[]): void {
-    const cause = this.namespace.tryToMount(
-      parts.map(({ path, kind }) =>
-        kind === 'frame'
-          ? [partFolder(this.folder, path, 'lower'), this.staged(path), 'none', 'bind']
-          : // A user namespace may not drop the last two flags from a mount that has them.
-            [path, this.staged(path), 'none', 'bind,ro,nosuid,nodev'],
-      ),
-    )
-    const isReadOnly = mountPointsOf(this.namespace.held.pid)
-    const open = this.readOnly.find(path => isReadOnly.get(this.staged(path)) === false)
-    if (open !== undefined) throw new Error(`${open} could not be made read-only: ${cause}`)
+    const sourceOf = ({ path, kind }: Part): string =>
+      kind === 'frame' ? partFolder(this.folder, path, 'lower') : path
+    this.namespace.tryToMount(parts.map(part => [sourceOf(part), this.staged(part.path), 'none', 'bind']))
   }
 
   private staged(path: string): string {
@@ -184,13 +214,12 @@ export class Layer {
   }
 }
 
-const partFolder = (layer: string, path: string, name: string): string =>
-  join(layer, createHash('sha256').update(path).digest('hex').slice(0, 16), name)
+const partFolder = (layer: string, path: string, name: string): string => join(layer, hashOf(path), name)
 
 /** The parent namespace has none of the layer's mounts, so no file of the user lies below the folder there. */
-export function removeLayer(parent: ParentNamespace, folder: string): void {
+export function removeLayer(parent: ParentNamespace, ...folders: readonly string[]): void {
   try {
-    runInside(parent, ['/bin/sh', '-c', 'PATH=$PATH:/bin:/usr/bin; rm -rf "$0"', folder])
+    runInside(parent, ['/bin/sh', '-c', 'PATH=$PATH:/bin:/usr/bin; rm -rf "$@"', 'sh', ...folders])
   } catch {
     // A daemon that has escaped may still write there. The folder then goes when the harness ends.
   }

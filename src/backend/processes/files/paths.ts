@@ -11,6 +11,9 @@ const MAX_LINKS = 40
 export const isWithin = (path: string, folder: string): boolean =>
   path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`)
 
+/** Whether the path leads to a device or to state of the kernel, as the target of a link to standard output does. */
+export const isOfKernel = (path: string): boolean => ['/dev', '/proc', '/sys'].some(folder => isWithin(path, folder))
+
 export const outermost = (paths: readonly string[]): readonly string[] =>
   [...new Set(paths)].filter(path => !paths.some(other => other !== path && isWithin(path, other)))
 

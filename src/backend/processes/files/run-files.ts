@@ -1,8 +1,10 @@
 /**
- * Gives the processes of one run their view of the user's files. With namespaces, their writes go to a layer. Without
- * them, or where the project cannot have a layer, they work in a copy of it. The next run sees none of their writes.
+ * Gives the processes of one run their view of the user's files. With namespaces, their writes go to a layer or are
+ * refused. Without them, or where the project cannot have a layer, they work in a copy of it. The next run sees none of
+ * their writes.
  */
 import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
 import { seenBy } from '../namespace/holder.ts'
 import { MountNamespace } from '../namespace/mounts.ts'
@@ -12,8 +14,11 @@ import type { ChangedFile } from './changed-files.ts'
 import { CopySize } from './copy-size.ts'
 import { copyForeignFiles, currentCopies, findForeignFiles } from './foreign-files.ts'
 import { Layer, removeLayer, storeFor } from './layer.ts'
+import { otherFolders } from './other-folders.ts'
 import { isWithin, realPathOf, statOf } from './paths.ts'
 import { ProjectCopy, rootsText } from './project-copy.ts'
+import { makeReadOnly } from './read-only.ts'
+import { refusedWriteIn } from './refused-write.ts'
 import { coverTemporaryFolders, prepareTemporaryLayers } from './temporary-layers.ts'
 import { UserFiles } from './user-files.ts'
 
@@ -21,6 +26,7 @@ import { UserFiles } from './user-files.ts'
 export interface WrittenFiles {
   readonly project: Project
   readonly layer: string | undefined
+  readonly otherLayer: string | undefined
   /** By temporary folder. */
   readonly temporaryLayers: Readonly<Record<string, string>>
   readonly copy: string | undefined
@@ -30,6 +36,8 @@ export interface RunFilesOptions {
   /** The folders and files of the project. Without any, the processes change the real files. */
   readonly paths: readonly string[]
   readonly hasNamespaces: boolean
+  /** The real files and folders that the user lets the processes change. They must exist. */
+  readonly writable: readonly string[]
   /** The harness's folders, which stay real. The first one lasts as long as the run. */
   readonly ownFolders: readonly string[]
   /** What an earlier run with the same paths has kept. */
@@ -57,8 +65,12 @@ export class RunFiles {
   namespace: MountNamespace | undefined = undefined
   /** Says which folders the processes cannot write to, and why. */
   note: string | undefined = undefined
+  /** The first output of a process that tells of a write which a read-only mount has refused. */
+  refusedWrite: string | undefined = undefined
   private project: Project | undefined = undefined
   private layer: Layer | undefined = undefined
+  /** The layer of all folders apart from the project, the home and the temporary ones. */
+  private otherLayer: Layer | undefined = undefined
   private temporaryLayers: readonly Layer[] = []
   private copy: ProjectCopy | undefined = undefined
   private readonly options: RunFilesOptions
@@ -86,8 +98,13 @@ export class RunFiles {
   /** @param network the folder of the instance's namespaces, in which the command runs */
   optionsFor(options: CommandOptions, network?: string): CommandOptions {
     const { namespace, copy } = this
-    if (namespace !== undefined)
-      return { ...options, wrapper: namespace.wrapper(options.cwd, network), root: seenBy(namespace.held, '') }
+    if (namespace !== undefined) {
+      const onLine = (line: string): void => {
+        if (this.layer !== undefined) this.refusedWrite ??= refusedWriteIn(line)
+        options.onLine?.(line)
+      }
+      return { ...options, onLine, wrapper: namespace.wrapper(options.cwd, network), root: seenBy(namespace.held, '') }
+    }
     if (copy === undefined) return options
     const cwd = copy.folder + realPathOf(options.cwd)
     const env = Object.entries(options.env).map(([name, value]) => [name, copy.relocated(value)])
@@ -110,31 +127,35 @@ export class RunFiles {
     return [
       ...this.projectRoots,
       ...(this.project?.layered ?? []),
+      ...(this.otherLayer?.overlaid ?? []),
       ...this.temporaryLayers.flatMap(({ roots }) => roots),
     ]
   }
 
   /** Lists what the processes have written to the layer or the copy so far. */
   changed(): readonly ChangedFile[] {
-    return [this.layer, ...this.temporaryLayers, this.copy].flatMap(one => one?.changed() ?? [])
+    return [this.layer, this.otherLayer, ...this.temporaryLayers, this.copy].flatMap(one => one?.changed() ?? [])
   }
 
   /** Keeps what the processes have written, until the harness ends. They must have exited. */
   keep(): WrittenFiles | undefined {
-    const { project, layer, copy } = this
+    const { project, layer, otherLayer, copy } = this
     const temporaryLayers = Object.fromEntries(this.temporaryLayers.map(({ roots, folder }) => [roots[0]!, folder]))
-    this.layer = this.copy = undefined
+    this.layer = this.otherLayer = this.copy = undefined
     this.temporaryLayers = []
-    return project && { project, layer: layer?.folder, temporaryLayers, copy: copy?.folder }
+    return (
+      project && { project, layer: layer?.folder, otherLayer: otherLayer?.folder, temporaryLayers, copy: copy?.folder }
+    )
   }
 
   /** Throws away what the processes have written. They must have exited. */
   close(): void {
-    const { namespace, layer, temporaryLayers, copy, key } = this
-    this.layer = this.copy = undefined
+    const { namespace, layer, otherLayer, temporaryLayers, copy, key } = this
+    this.layer = this.otherLayer = this.copy = undefined
     this.temporaryLayers = []
     namespace?.release()
-    for (const one of [layer, ...temporaryLayers]) if (one !== undefined) removeLayer(namespace!.parent, one.folder)
+    const folders = [layer, otherLayer, ...temporaryLayers].flatMap(one => one?.folder ?? [])
+    if (folders.length > 0) removeLayer(namespace!.parent, ...folders)
     if (copy !== undefined) idleCopies.set(key, [...(idleCopies.get(key) ?? []), copy])
   }
 
@@ -159,14 +180,32 @@ export class RunFiles {
           : undefined
     const copy = whyCopied === undefined ? undefined : await this.takeCopy(project, whyCopied)
     const copied = project.roots.flatMap(root => (copy === undefined ? [] : [[root, copy.folder + root] as const]))
-    // The temporary layers wait in the folder `memory` until they are put in place.
-    const own = [...ownFolders, this.namespace.parent.memory].map(folder => realPathOf(folder))
-    this.temporaryLayers = prepareTemporaryLayers(this.namespace, project.layered, written?.temporaryLayers)
-    this.layer.cover([...copied.filter(([, source]) => existsSync(source)), ...own.map(one => [one, one] as const)])
-    coverTemporaryFolders(this.temporaryLayers, [...project.layered, ...own])
+    const isUsable = ([root, source]: readonly [string, string]): boolean =>
+      existsSync(source) && project.layered.some(folder => isWithin(root, folder))
+    this.coverAll(this.namespace, this.layer, copied.filter(isUsable))
     const others = failed.filter(path => !isOfProject(path))
     if (others.length > 0)
       this.note = `outside the project, ${others.slice(0, 3).join(', ')} can only be read, for want of an overlay`
+  }
+
+  /**
+   * Puts all layers in place, and makes the rest read-only.
+   * @param copied the roots of the project that a copy replaces, each with its copy
+   */
+  private coverAll(namespace: MountNamespace, layer: Layer, copied: readonly (readonly [string, string])[]): void {
+    const { ownFolders, writable, written } = this.options
+    // The temporary layers wait in the folder `memory` until they are put in place.
+    const own = [...ownFolders, namespace.parent.memory].map(folder => realPathOf(folder))
+    const named = writable.map(path => [path, namespace.setAside(path, 'writable')] as const)
+    this.temporaryLayers = prepareTemporaryLayers(namespace, layer.roots, own, written?.temporaryLayers)
+    const temporary = this.temporaryLayers.flatMap(({ roots }) => roots)
+    const others = otherFolders([...layer.roots, ...temporary])
+    this.otherLayer = Layer.inPlace(namespace, others, dirname(layer.folder), written?.otherLayer)
+    layer.cover([...copied, ...own.map(one => [one, one] as const)])
+    coverTemporaryFolders(this.temporaryLayers, [...layer.roots, ...own])
+    const harmless = [...own, ...temporary, ...copied.map(([root]) => root)]
+    makeReadOnly(namespace, path => harmless.includes(path) || named.some(([, source]) => isWithin(path, source)))
+    for (const [path, source] of named) namespace.bind(source, path)
   }
 
   private search(): Project {

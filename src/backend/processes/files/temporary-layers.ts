@@ -4,35 +4,43 @@
  */
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { type MountNamespace, mountPointsOf } from '../namespace/mounts.ts'
+import { MountTable } from '../namespace/mount-table.ts'
+import type { MountNamespace } from '../namespace/mounts.ts'
 import { Layer, removeLayer } from './layer.ts'
 import { isWithin, realPathOf } from './paths.ts'
+
+const existing = (folders: readonly string[]): readonly string[] =>
+  [...new Set(folders.map(folder => realPathOf(folder)))].filter(folder => existsSync(folder))
 
 /**
  * Programs name the last two in their code, whatever TMPDIR says. A TMPDIR such as `/tmp/user/1000` needs a layer of its
  * own, since an overlay cannot change what lies below a folder of another user. So inner folders come first.
  */
-export const temporaryFolders = (): readonly string[] =>
-  [...new Set([tmpdir(), '/var/tmp', '/tmp'].map(folder => realPathOf(folder)))].filter(folder => existsSync(folder))
+export const temporaryFolders = (): readonly string[] => existing([tmpdir(), '/var/tmp', '/tmp'])
 
 /**
- * Programs need a temporary folder that they can write to, so one that cannot have a single overlay stays real.
+ * Programs must be able to write to these folders and to shared memory, so one that cannot have a single overlay is
+ * replaced.
  * @param layered the folders that have a layer already
+ * @param own the harness's folders
  * @param written by temporary folder, the layer that an earlier run has kept
  */
 export function prepareTemporaryLayers(
   namespace: MountNamespace,
   layered: readonly string[],
+  own: readonly string[],
   written: Readonly<Record<string, string>> = {},
 ): readonly Layer[] {
-  const mountPoints = [...mountPointsOf('self').keys()]
-  return temporaryFolders().flatMap(folder => {
-    const hasMounts = mountPoints.some(one => one !== folder && isWithin(one, folder))
-    if (hasMounts || layered.some(root => isWithin(folder, root))) return []
-    const layer = Layer.inMemory(namespace, [folder], { layer: written[folder], copies: undefined })
-    if (layer.problem === undefined) return layer
-    removeLayer(namespace.parent, layer.folder)
-    return []
+  const { points } = MountTable.of('self')
+  const folders = existing([...temporaryFolders(), '/dev/shm'])
+  return folders.flatMap(folder => {
+    if (layered.some(root => isWithin(folder, root))) return []
+    if (!points.some(one => one !== folder && isWithin(one, folder))) {
+      const layer = Layer.inMemory(namespace, [folder], { layer: written[folder], copies: undefined })
+      if (layer.problem === undefined) return layer
+      removeLayer(namespace.parent, layer.folder)
+    }
+    return Layer.replacing(namespace, folder, written[folder], [...layered, ...own, ...folders])
   })
 }
 

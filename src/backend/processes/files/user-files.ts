@@ -1,14 +1,25 @@
-/** Finds the files that a real process must not change: the project, the home, and what their links lead to. */
+/**
+ * Finds the project, which is copied where it can have no layer, and the folders at which the layer of the project and
+ * the home must begin. In a user namespace, an overlay that began above them could not change the user's files.
+ */
 import { existsSync, type Stats, statSync } from 'node:fs'
 import { homedir, tmpdir, userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
 import { PACKAGE } from '../../../base/package-folder.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import { mountPointsOf } from '../namespace/mounts.ts'
-import { ancestorsOf, ifReadable, isMine, isWithin, isWritable, outermost, realPathOf, walk } from './paths.ts'
+import { MountTable } from '../namespace/mount-table.ts'
+import {
+  ancestorsOf,
+  ifReadable,
+  isMine,
+  isOfKernel,
+  isWithin,
+  isWritable,
+  outermost,
+  realPathOf,
+  walk,
+} from './paths.ts'
 
-/** Their files are devices and state of the kernel, as the target of a link to standard output is. */
-const SYSTEM_FOLDERS = ['/dev', '/proc', '/sys']
 /** A home is too large to search. Links to other disks are near its top, such as `.cache` or `.m2/repository`. */
 const HOME_DEPTH = 2
 const STICKY = 0o1000
@@ -22,7 +33,7 @@ const homes = (): readonly string[] =>
     .flatMap(home => (home !== undefined && isAbsolute(home) ? realPathOf(home) : []))
     .filter(home => !isOfSystem(home) && statOf(home)?.isDirectory())
 
-const isOfSystem = (path: string): boolean => path === '/' || SYSTEM_FOLDERS.some(folder => isWithin(path, folder))
+const isOfSystem = (path: string): boolean => path === '/' || isOfKernel(path)
 
 /** A folder that holds the home or the temporary folder has far more than one project in it. */
 const isShared = (folder: string): boolean => [...homes(), realPathOf(tmpdir())].some(one => isWithin(one, folder))
@@ -74,7 +85,7 @@ export class UserFiles {
   /** Returns the folders for a layer. Their size does not matter there, so they reach as far up as they are the user's. */
   folders(): readonly string[] {
     // A folder with a mount below it needs many overlays, and the temporary folder is not the project's.
-    const limits = [...mountPointsOf('self').keys(), join(realPathOf(tmpdir()), 'any')]
+    const limits = [...MountTable.of('self').points, join(realPathOf(tmpdir()), 'any')]
     const widened = (path: string): string => {
       const parent = dirname(path)
       const stats = statOf(parent)

@@ -25,7 +25,7 @@ const mountNamespaceOf = (pid: number | 'self'): string => readlinkSync(`/proc/$
  * @throws Error with the reason for which the system refuses
  */
 export async function hold(before: readonly string[], flags: readonly string[], hasUserNamespace: boolean) {
-  const unshare = [tool('unshare'), ...flags, '--mount', '--propagation=slave']
+  const unshare = [tool('unshare'), ...flags, '--mount']
   const [program, ...args] = [...before, ...unshare, '/bin/sh', '-c', 'echo; read -r line']
   // The shell is detached so that it survives Ctrl-C, after which processes still shut down.
   const shell: ChildProcessWithoutNullStreams = spawn(program!, args, { detached: true, cwd: '/' })

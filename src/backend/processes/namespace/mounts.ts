@@ -2,11 +2,13 @@
  * The mount namespace that all processes of one run share. For isolated processes, it sends name lookups to the DNS
  * server of their network namespace, and hides the host's Unix sockets.
  */
-import { existsSync, mkdtempSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { enter, type Held, hold, runInside, seenBy, tool } from './holder.ts'
 import { KINDS } from './messages.ts'
+import type { MountEntry } from './mount-table.ts'
 import { type ParentNamespace, parentNamespace } from './parent-namespace.ts'
 
 export type Mount = readonly [source: string, target: string, type: string, options: string]
@@ -24,7 +26,8 @@ export class MountNamespace {
    */
   static async create(folder: string): Promise<MountNamespace> {
     const parent = await parentNamespace()
-    const { held, release } = await hold(enter(parent), [], parent.hasUserNamespace)
+    // A disk that is mounted during the run must not appear, since it would be writable.
+    const { held, release } = await hold(enter(parent), ['--propagation=private'], parent.hasUserNamespace)
     return new MountNamespace(parent, held, release, mkdtempSync(join(folder, 'mounts-')))
   }
 
@@ -33,6 +36,32 @@ export class MountNamespace {
     this.held = held
     this.release = release
     this.folder = folder
+  }
+
+  /** The source that the overlays of this namespace have, and no other mount. */
+  get overlaySource(): string {
+    return `trial-${basename(this.folder)}`
+  }
+
+  isOwnOverlay(mount: MountEntry | undefined): boolean {
+    return mount?.type === 'overlay' && mount.source === this.overlaySource
+  }
+
+  /** Shows a file or folder, with all mounts below it, at a second path. `mount --all` would skip some. */
+  bind(source: string, target: string): void {
+    runInside(this.held, [tool('mount'), '--no-mtab', '--options', 'rbind,X-mount.mkdir', source, target])
+  }
+
+  /**
+   * Keeps a real file or folder within reach, whatever covers it later.
+   * @returns its second path, which is the same in every run
+   */
+  setAside(path: string, purpose: string): string {
+    const target = join(realpathSync(this.parent.memory), `${purpose}-${hashOf(path)}`)
+    if (statSync(path).isDirectory()) mkdirSync(seenBy(this.parent, target), { recursive: true })
+    else writeFileSync(seenBy(this.parent, target), '')
+    this.bind(path, target)
+    return target
   }
 
   /** @param hiddenFolders appear empty, so that a socket stays hidden when its server creates it later */
@@ -108,13 +137,8 @@ export class MountNamespace {
   }
 }
 
-/** Returns the mount points that a process sees, each with whether its topmost mount is read-only. */
-export function mountPointsOf(pid: number | 'self'): ReadonlyMap<string, boolean> {
-  const unescaped = (field: string): string =>
-    field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)))
-  const lines = readFileSync(`/proc/${pid}/mountinfo`, 'utf8').trimEnd().split('\n')
-  return new Map(lines.map(line => line.split(' ')).map(fields => [unescaped(fields[4]!), fields[5]!.startsWith('ro')]))
-}
+/** A short name for a path, without any character that the options of a mount cannot hold. */
+export const hashOf = (path: string): string => createHash('sha256').update(path).digest('hex').slice(0, 16)
 
 function passwdLine(): string | undefined {
   try {

@@ -31,7 +31,7 @@ async function create(): Promise<ParentNamespace> {
   const attempt = async (hasUserNamespace: boolean): Promise<ParentNamespace> => {
     const { held, release } = await hold(
       [],
-      [...(hasUserNamespace ? ['--map-root-user'] : []), '--net'],
+      [...(hasUserNamespace ? ['--map-root-user'] : []), '--net', '--propagation=slave'],
       hasUserNamespace,
     )
     try {

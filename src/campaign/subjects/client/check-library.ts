@@ -25,6 +25,8 @@ export function checkLibrary(
   const { acks, isIdempotent: idempotence, outcome, problem, isHidden } = reported
   const guarantees = guaranteesFor({ ...context.guarantees.config, acks, idempotence, retries: true, maxInFlight: 5 })
   const found = new FindingCollector(CHECKER, guarantees)
+  // A program whose write isolation has refused is not at fault for what follows.
+  if (outcome.reasonCode === 'read-only-path') return found.result(coded(outcome.reasonCode, outcome.unknownReason))
   // Lines that cannot be read would look like lost records.
   if (problem !== undefined) return found.result(coded('client-protocol', problem))
   const ofLog = kafkaLogChecker.check(history, {

@@ -13,7 +13,7 @@ import { databasesStartEqual, requestReference } from '../../../trial/process/pa
 import type { ReferenceRunner } from '../../../trial/process/process-references.ts'
 import type { PlannedSweep } from './planned-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
-import { passThroughOf } from '../../../service/definition/isolation.ts'
+import { passThroughOf, writableOf } from '../../../service/definition/isolation.ts'
 import type { CommandService } from '../../../service/hosting/workload/command-workload.ts'
 
 /** The most runs at a time. A sweep has too few experiments to use more. */
@@ -40,10 +40,11 @@ export function concurrentRuns(
   return usage === undefined ? unmeasured : Math.min(runsThatFit(usage), kind === 'isolated' ? MAX_RUNS : unmeasured)
 }
 
-/** Two clusters can run side by side if two instances can, and if they share no port and no server. */
+/** Two clusters can run side by side if two instances can, and if they share no port, server or file. */
 export function canRunInParallel({ definition, programs }: CommandService, { kind }: NetworkChoice): boolean {
   const hasOwnPorts = kind === 'isolated' || (kind === 'open' && Object.keys(definition.ports ?? {}).length === 0)
-  return hasOwnPorts && programs.every(({ hosts }) => hosts.length > 1) && passThroughOf(definition).length === 0
+  const sharesNothing = passThroughOf(definition).length === 0 && writableOf(definition).length === 0
+  return hasOwnPorts && programs.every(({ hosts }) => hosts.length > 1) && sharesNothing
 }
 
 export class ParallelRuns {

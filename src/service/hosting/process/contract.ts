@@ -5,6 +5,7 @@
  * The simulation leads: a real process runs as long as its simulated process does, and is paused with it. Whatever the
  * real process does enters the simulation as a recorded input, so a replay gives the same events without it.
  */
+import type { UnknownReason } from '../../../../checkers/verdict.ts'
 import type { RefusedConnection, RefusedUser } from '../../../plan/sweep/sweep.ts'
 import type { Observer } from '../../../simulator/api/observation.ts'
 import type { Json } from '../../../history/operation.ts'
@@ -79,6 +80,8 @@ export interface RealProcesses {
   turned(): void
   /** The last lines that the processes of this machine have written. */
   output(host: string): readonly string[]
+  /** Set if a process has told of a write that isolation has refused, which may be the cause of any finding. */
+  refusedWrite(): UnknownReason | undefined
   /** Notes the state of the files that the processes have changed so far. */
   fileStamps(): FileStamps
   /** Reads the files that the processes have changed. They must have exited. */

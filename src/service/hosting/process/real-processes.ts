@@ -3,6 +3,7 @@
  * and a folder, and starts a real process whenever the simulation starts the machine's simulated process.
  */
 import type { Socket } from 'node:net'
+import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import { RunFiles, type WrittenFiles } from '../../../backend/processes/files/run-files.ts'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import { observeUnsupported } from '../../../backend/served/unsupported-protocols.ts'
@@ -35,7 +36,7 @@ import { addInstance, type Network, type NetworkContext } from './network/networ
 import { connectTo } from './network/sockets.ts'
 import { Processes } from '../../../backend/processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
-import { projectPaths } from './project-paths.ts'
+import { projectPaths, writablePaths } from './project-paths.ts'
 import { projectSecrets } from '../secrets/project-secrets.ts'
 import type { ServiceState } from '../service-state.ts'
 
@@ -150,6 +151,11 @@ class Instances implements RealProcesses {
     return this.instances.get(host)?.output ?? []
   }
 
+  refusedWrite(): UnknownReason | undefined {
+    const output = this.files?.refusedWrite
+    return coded('read-only-path', output && `isolation has refused a write to your real files: ${output}`)
+  }
+
   fileStamps(): FileStamps {
     return stampFiles(this.filePlaces)
   }
@@ -175,6 +181,7 @@ class Instances implements RealProcesses {
     this.files = new RunFiles({
       paths: protection === 'none' ? [] : projectPaths(programs, folder),
       hasNamespaces: protection === 'layer',
+      writable: protection === 'layer' ? writablePaths(this.options.definition, folder) : [],
       ownFolders: [this.processes!.folder, ...(speedsUpStarts ? [await archiveFolder()] : [])],
       written: setup?.files,
       signal,

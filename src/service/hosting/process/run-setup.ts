@@ -21,7 +21,7 @@ import { setupRefusal } from './network/consent.ts'
 import { HostNetwork } from './network/host-network.ts'
 import { IsolatedNetwork, namespacesOfSetup } from './network/isolated-network.ts'
 import { addInstance, type Client, type Network, type NetworkContext } from './network/network.ts'
-import { projectPaths } from './project-paths.ts'
+import { projectPaths, writablePaths } from './project-paths.ts'
 import { type Destination, NOISE } from './real-process.ts'
 import { Relay, reset } from './relay.ts'
 import { type ProjectSecrets, projectSecrets } from '../secrets/project-secrets.ts'
@@ -60,6 +60,7 @@ export async function runSetup(
   const choice = support.isAvailable
     ? undefined
     : await chooseNetwork({ definition, programs, folder }, { allowRealServers }, text => output.push(text))
+  const writable = support.isAvailable ? writablePaths(given, folder) : []
   const processes = await Processes.open()
   const authority = new Authority(processes.folder)
   const client = new SetupCommands(sessions, authority, projectSecrets(given, folder))
@@ -77,6 +78,7 @@ export async function runSetup(
   const files = new RunFiles({
     paths: isIsolated(given, switches) ? projectPaths(programsOf(given, 0), folder) : [],
     hasNamespaces: support.isAvailable,
+    writable,
     ownFolders: [processes.folder],
     warn,
   })
@@ -98,9 +100,10 @@ export async function runSetup(
         const start = launch.optionsFor(addresses, isLine ? ['/bin/sh', '-c', command] : command)
         const shown = masked(isLine ? command : command.join(' '))
         const namespace = await network.enter()
-        const lines = await client.run(shown, onLine =>
-          processes.start(files.optionsFor({ ...start, onLine }, namespace)),
-        )
+        const lines = await client
+          .run(shown, onLine => processes.start(files.optionsFor({ ...start, onLine }, namespace)))
+          // Even a command that goes on after the error may have left out what the service needs.
+          .finally(() => rejectRefusedWrite(shown, files))
         output.push(`== ${shown}`, ...lines)
       }
     }
@@ -111,6 +114,15 @@ export async function runSetup(
       .finally(() => all?.close())
       .finally(() => files.close())
   }
+}
+
+function rejectRefusedWrite(command: string, { refusedWrite }: RunFiles): void {
+  if (refusedWrite === undefined) return
+  throw new TrialError(
+    'config',
+    `isolation has refused a write of the setup command \`${command}\` to your real files: ${refusedWrite}`,
+    'let it write into the project; if it may change that folder, list it in `isolate: { writable: [...] }`',
+  )
 }
 
 /** Runs one setup command at a time, and relays its connections to the databases. */

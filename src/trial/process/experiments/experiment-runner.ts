@@ -323,7 +323,7 @@ export class ExperimentRunner {
   }
 
   /** Stops the processes with SIGTERM. Only a write that is still missing then is lost. */
-  async stop(readFiles: () => LeftFiles): Promise<void> {
+  async stop(readFiles: () => LeftFiles, refusedWrite: () => UnknownReason | undefined): Promise<void> {
     const { cluster, finalIds: ids } = this
     const { tracker, instances, trial } = cluster
     cluster.recordEvent({ stop: true })
@@ -339,6 +339,8 @@ export class ExperimentRunner {
         `${count(unprocessed.length, 'record')} had neither all writes nor a committed offset at the end`,
       )
     const files = this.takeFiles(readFiles())
+    // Any other reason, such as a start that has failed, may follow from that write.
+    this.waits.unknownReason = refusedWrite() ?? this.unknownReason
     const { unknownReason: why, stall } = this
     // `doubt` is the key under which recordings store the reason for an unknown verdict.
     const unknown = why === undefined ? {} : { doubt: why.reason, reasonCode: why.reasonCode }

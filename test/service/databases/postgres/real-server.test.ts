@@ -183,7 +183,12 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
         .then(({ rows }) => require('fs').writeFileSync(process.env.SEEN, JSON.stringify(rows[0])))
         .then(() => db.query('DO $$ BEGIN LOOP END LOOP; END $$'))`
     const seen = join(realFolder(), 'seen')
-    const cwd = project({ command: [process.execPath, '-e', asks], cwd: PROGRAMS, env: { SEEN: seen } })
+    const cwd = project({
+      command: [process.execPath, '-e', asks],
+      cwd: PROGRAMS,
+      env: { SEEN: seen },
+      isolate: { writable: [dirname(seen)] },
+    })
     const harness = spawn(process.execPath, [MAIN, 'run', '--seed', 'a', ...CONFIG], { cwd, stdio: 'ignore' })
     const read = (): { pid: number; path: string } => JSON.parse(readFileSync(seen, 'utf8'))
     const { pid, path } = await vi.waitFor(read, { timeout: 120_000, interval: 500 }).finally(() => harness.kill(9))

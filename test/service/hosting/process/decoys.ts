@@ -8,7 +8,7 @@ import { MountNamespace } from '../../../../src/backend/processes/namespace/moun
 import { NamespacePool } from '../../../../src/backend/processes/namespace/namespace-pool.ts'
 import { Processes } from '../../../../src/backend/processes/process-group.ts'
 import { databaseSockets, SOCKET_FOLDERS } from '../../../../src/service/hosting/process/network/usual-addresses.ts'
-import { emptyFolder, MAIN } from '../../../cli/run-cli.ts'
+import { emptyFolder, MAIN, REAL_FILES } from '../../../cli/run-cli.ts'
 import { flagsFor } from '../../../setup/v8-flags.ts'
 
 const machines = new NamespacePool({ redirectedPorts: [] })
@@ -51,7 +51,7 @@ export async function trialOn({ decoys, without, prefix = [] }: Machine, cwd: st
     wrapper: mounts.wrapper(cwd, await machine.enter()),
     command: [...prefix, process.execPath, ...flagsFor(args), MAIN, ...args],
     cwd,
-    env: { PATH: tools + delimiter + process.env['PATH'] },
+    env: { PATH: tools + delimiter + process.env['PATH'], TRIAL_WRITABLE: REAL_FILES },
     onLine: line => void lines.push(line),
   }).ended
   mounts.release()

@@ -48,6 +48,7 @@ const SERVICE = {
   feeds: [{ name: 'orders' }],
   records: [4, 4],
   instances: 1,
+  isolate: { writable: [COUNTS] },
   postgres: { migrations: 'schema.sql' },
   setup: [[process.execPath, 'seed.cjs', 'postgres://shop@localhost:7002/shop']],
 } as const satisfies ServiceOptions

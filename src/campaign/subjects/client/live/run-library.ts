@@ -100,7 +100,7 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
       await real.open(trial.runState, signal)
       cluster.begin(() => real.turned())
       if (signal?.aborted === true) interrupt()
-      await run.all()
+      await run.all(() => real.refusedWrite())
     } finally {
       signal?.removeEventListener('abort', interrupt)
       cluster.end()
@@ -153,7 +153,7 @@ class Experiments {
     this.options = options
   }
 
-  async all(): Promise<void> {
+  async all(refusedWrite: () => UnknownReason | undefined): Promise<void> {
     const { cluster } = this
     // An earlier run has shown that the programs work, so a stall under conditions is a finding.
     const why = this.options.conditions === undefined ? await this.runBaseline() : undefined
@@ -161,7 +161,9 @@ class Experiments {
       why === undefined ? await this.runExperiments() : { unknownReason: why.reason, reasonCode: why.reasonCode }
     cluster.recordEvent({ stop: true })
     await cluster.until(() => [...cluster.instances.values()].every(({ isRunning }) => !isRunning), 2 * GRACE_MS)
-    cluster.applyInput(['service', RUNNER_HOST, { outcome }])
+    const refused = refusedWrite()
+    const final = refused === undefined ? outcome : { unknownReason: refused.reason, reasonCode: refused.reasonCode }
+    cluster.applyInput(['service', RUNNER_HOST, { outcome: final }])
   }
 
   /** @returns why the programs do not work without faults */

@@ -5,7 +5,7 @@
 import type { NetworkKind, NetworkReport, RefusedConnection, RefusedUser } from '../../../../plan/sweep/sweep.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
-import { addressText, passThroughOf } from '../../../definition/isolation.ts'
+import { addressText, passThroughOf, writableOf } from '../../../definition/isolation.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { Connections } from '../contract.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES } from '../../../../config/databases.ts'
@@ -34,6 +34,7 @@ export function networkWarnings(report: NetworkReport, definition: ServiceDefini
     ...passThroughOf(definition).map(
       address => `side effects at the real server ${addressText(address)} were not checked`,
     ),
+    ...writableOf(definition).map(path => `changes to the real files at ${path} were not checked`),
     ...report.refused.map(connection => refusalText(connection, definition)),
     ...(report.refusedUsers ?? []).map(refusedUserText),
     ...report.unusedDatabases.map(
