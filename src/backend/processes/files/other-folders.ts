@@ -28,7 +28,7 @@ export function otherFolders(layered: readonly string[]): readonly string[] {
     const all = folder === '/' || subfolders.length <= MAX_SUBFOLDERS ? subfolders : []
     return [...new Set([...onWay, ...all.map(({ name }) => join(folder, name))])].flatMap(path => visit(path, below))
   }
-  return visit('/', [...mounts.points, ...layered])
+  return visit('/', [...mounts.visible.map(({ path }) => path), ...layered])
     .toSorted((a, b) => ancestorsOf(a).length - ancestorsOf(b).length)
     .slice(0, MAX_OVERLAYS)
 }

@@ -28,8 +28,8 @@ export function makeReadOnly(namespace: MountNamespace, staysWritable: (path: st
   const cause = namespace.tryToMount(
     unprotected().map(({ path, flags }) => {
       const options = ['remount', 'bind', 'ro', ...flags.filter(flag => KEPT_FLAGS.includes(flag))]
-      // The kernel ignores the source, but `mount --all` skips a line whose source is mounted at its target.
-      return ['/proc', path, 'none', options.join()]
+      // `mount --all` skips the target `/`, and a source that is mounted at its target. The kernel ignores the source.
+      return ['/proc', path === '/' ? '/.' : path, 'none', options.join()]
     }),
   )
   const open = unprotected().find(({ path }) => !isForbidden(seenBy(namespace.held, path)))

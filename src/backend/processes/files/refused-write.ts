@@ -3,6 +3,7 @@
  * texts are those of the C library, which all runtimes pass on.
  */
 import { isReadOnly, MountTable } from '../namespace/mount-table.ts'
+import { realPathOf } from './paths.ts'
 
 /** EROFS, and the EOVERFLOW with which an overlay in a user namespace refuses to change a file of another owner. */
 const REFUSAL = /read-only file system|value too large for (?:defined )?data type|\b(?:EROFS|EOVERFLOW)\b/i
@@ -20,6 +21,6 @@ export function refusedWriteIn(line: string, outside = () => MountTable.of('self
   const excerpt = line.slice(Math.max(0, at - CONTEXT), at + CONTEXT).trim()
   const paths = excerpt.match(ABSOLUTE_PATH) ?? []
   const mounts = outside()
-  const failsAnyway = paths.length > 0 && paths.every(path => isReadOnly(mounts.holding(path)))
+  const failsAnyway = paths.length > 0 && paths.every(path => isReadOnly(mounts.holding(realPathOf(path))))
   return failsAnyway ? undefined : excerpt
 }

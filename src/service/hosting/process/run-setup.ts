@@ -60,7 +60,7 @@ export async function runSetup(
   const choice = support.isAvailable
     ? undefined
     : await chooseNetwork({ definition, programs, folder }, { allowRealServers }, text => output.push(text))
-  const writable = support.isAvailable ? writablePaths(given, folder) : []
+  const writable = writablePaths(given, folder)
   const processes = await Processes.open()
   const authority = new Authority(processes.folder)
   const client = new SetupCommands(sessions, authority, projectSecrets(given, folder))
@@ -100,11 +100,8 @@ export async function runSetup(
         const start = launch.optionsFor(addresses, isLine ? ['/bin/sh', '-c', command] : command)
         const shown = masked(isLine ? command : command.join(' '))
         const namespace = await network.enter()
-        const lines = await client
-          .run(shown, onLine => processes.start(files.optionsFor({ ...start, onLine }, namespace)))
-          // Even a command that goes on after the error may have left out what the service needs.
-          .finally(() => rejectRefusedWrite(shown, files))
-        output.push(`== ${shown}`, ...lines)
+        const run = client.run(shown, onLine => processes.start(files.optionsFor({ ...start, onLine }, namespace)))
+        output.push(`== ${shown}`, ...(await run.finally(() => rejectRefusedWrite(shown, files))))
       }
     }
     return { output, files: files.keep() }
@@ -116,6 +113,7 @@ export async function runSetup(
   }
 }
 
+/** Even a command that goes on after the error may have left out what the service needs. */
 function rejectRefusedWrite(command: string, { refusedWrite }: RunFiles): void {
   if (refusedWrite === undefined) return
   throw new TrialError(
