@@ -60,12 +60,18 @@ export interface Symptoms {
 
 const MAX_VARIABLES = 3
 const MAX_STATEMENT = 200
+const WRITABLE_PATH: Advice = {
+  field: 'isolate',
+  text: 'Let it write to {disk} or into the project. If it may change your real files, name their folder:',
+  line: "isolate: { writable: ['PATH'] },",
+}
 
 /**
  * Returns advice in the order of its evidence: what a server has refused, and what an error has named, or else what is
  * usually missing at the failed stage.
  */
 export function adviceFor(symptoms: Symptoms): readonly Advice[] {
+  if (symptoms.observed.runState.experiments.unknownReason?.reasonCode === 'read-only-path') return [WRITABLE_PATH]
   const others = adviceOfStage(symptoms)
   const refused = refusedAddresses(symptoms.observed)
   if (refused.length === 0) return others

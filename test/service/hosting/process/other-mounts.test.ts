@@ -91,6 +91,7 @@ describe.skipIf(process.platform !== 'linux')('files outside the project', () =>
     const { code, output, changed } = await trialAfter(DELETE)
     expect([code, changed], output).toEqual([2, []])
     expect(output).toMatch(REFUSED)
+    expect(output).toContain("isolate: { writable: ['PATH'] }")
   })
 
   it.for<[string, string, Options, number]>([

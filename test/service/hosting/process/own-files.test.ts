@@ -80,7 +80,7 @@ function user({ home = 'home', tmp, isolate, hasSetup = true }: Layout = {}) {
       echo $(cat ${reached.join(' ')} obsolete added dangling 2>/dev/null) >>${notes}
       rm -r data/file; mkdir data/new
       for file in ${reached.join(' ')} added; do echo changed >$file || exit; done
-      echo changed >dangling; echo changed >$HOME/.profile
+      (echo changed >dangling; echo changed >$HOME/.profile) 2>/dev/null
       exec '${process.execPath}' main.cjs`,
     'main.cjs': `const consumer = new (require('kafkajs').Kafka)({ brokers: process.env.KAFKA_BROKERS.split(',') }).consumer({ groupId: 'a' })
       const eachMessage = ({ message }) => fetch(process.env.HTTP_PROXY, { method: 'PUT', body: message.value })
