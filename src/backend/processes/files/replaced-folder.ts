@@ -8,7 +8,7 @@ import { entriesOf, isWithin, statOf } from './paths.ts'
 
 const SHARED_FOLDER_MODE = 0o1777
 
-export interface Replacement {
+export interface ReplacedFolder {
   /** The real folder. */
   readonly path: string
   /** Where the processes see the real folder, which is read-only there. */
@@ -21,7 +21,7 @@ export interface Replacement {
   readonly kept: readonly string[]
 }
 
-export function fillReplacement({ path, view, stored, earlier, kept }: Replacement): void {
+export function fillReplacement({ path, view, stored, earlier, kept }: ReplacedFolder): void {
   mkdirSync(stored, { recursive: true })
   if (earlier !== undefined && existsSync(earlier)) {
     const isWritten = (source: string): boolean => {
