@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../src/base/package-folder.ts'
 import { shellWord } from '../../src/base/text/shell-word.ts'
 import { pastedNames } from '../../src/replay/pasted-names.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { installedProject } from './project-folder.ts'
 import { paste, removeFolders } from './run-cli.ts'
 
@@ -56,7 +56,7 @@ function kindOf(offer: string): 'command' | 'test' | 'option' | 'name' {
   return offer.includes('regressions: ') ? 'option' : 'name'
 }
 
-describe.each(EXAMPLES)('$name', NIGHTLY, ({ name, anomaly, definition, config, campaign, replay }) => {
+describe.each(EXAMPLES)('$name', LONG, ({ name, anomaly, definition, config, campaign, replay }) => {
   let cwd: string
   let source: string
   let printed: string
@@ -84,7 +84,7 @@ describe.each(EXAMPLES)('$name', NIGHTLY, ({ name, anomaly, definition, config, 
     cpSync(join(PACKAGE, 'examples', name), cwd, { recursive: true })
     source = config ?? readFileSync(join(cwd, definition), 'utf8')
     printed = await expectFailure(campaign)
-    const page = readFileSync(join(cwd, fieldOf('report')), 'utf8')
+    const page = readFileSync(join(cwd, fieldOf('report')), 'utf8').replace(/<\/?no-break>/g, '')
     offers = [...new Set([...offersOfTerminal(printed), ...offersOfPage(page)])]
   })
 
