@@ -1,10 +1,22 @@
 /** Finding, building and caching the module of librdkafka, with a tiny client and compilers that only copy their input. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import * as fc from 'fast-check'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { sourcesOf } from '../../../../../src/service/hosting/node/librdkafka/module/sources.ts'
+import { compile } from '../../../../../src/service/hosting/node/librdkafka/module/compile.ts'
 import { runTrials } from '../../../../../src/api/vitest/index.ts'
 import { kafkaTrial } from '../../../../../src/api/vitest/plugin.ts'
 import { PACKAGE } from '../../../../../src/base/package-folder.ts'
@@ -63,6 +75,11 @@ function project(files: Readonly<Record<string, string>> = {}) {
   return { folder, client: clientsSeenFrom(folder)[0]!, compiled: () => readFileSync(join(folder, 'compiled'), 'utf8') }
 }
 
+function setAge(path: string, seconds: number): void {
+  const time = Date.now() / 1_000 - seconds
+  utimesSync(path, time, time)
+}
+
 describe('the version of a module', () => {
   const versionWith = (files: Readonly<Record<string, string>>): string => project(files).client.moduleVersion
 
@@ -93,17 +110,55 @@ describe('the build', () => {
     expect(buildFailureOf(client)).toContain('has failed: its process has ended with SIGKILL')
     expect(existsSync(client.moduleFile)).toBe(false)
     rmSync(join(folder, 'dies'))
+    setAge(`${client.moduleFile}.lock`, 20)
     spawnSync(process.execPath, [BUILD_PROGRAM, client.folder])
     expect([existsSync(client.moduleFile), compiled()]).toEqual([true, 'src/a.c src/b.c '])
   })
 
-  it('waits for the lock of a live process, and takes that of an ended one', LONG, async () => {
-    const path = join(top, 'lock')
-    writeFileSync(path, String(process.ppid))
-    const ended = spawnSync(process.execPath, ['--version']).pid
-    const onWait = vi.fn(() => writeFileSync(path, String(ended)))
-    await takeLock(path, onWait)
-    expect([onWait.mock.calls.length, readFileSync(path, 'utf8')]).toEqual([1, String(process.pid)])
+  it('compiles a damaged object file again, and no other', LONG, async () => {
+    const { client, compiled } = project(WITH_COMPILERS)
+    const objects = mkdtempSync(join(top, 'objects-'))
+    const target = join(objects, 'module.wasm')
+    const build = { sources: sourcesOf(client.folder), compilers: client.compilers()!, objects, target, progress() {} }
+    await compile(build)
+    const before = compiled()
+    const damaged = join(
+      objects,
+      readdirSync(objects).find(name => name.endsWith('.o'))!,
+    )
+    writeFileSync(damaged, 'obj\0\0\0')
+    await compile(build)
+    expect(readFileSync(damaged, 'utf8')).toBe('object')
+    expect(compiled().slice(before.length)).toMatch(/^(?:src\/[ab]\.c )?$/)
+  })
+})
+
+describe('the lock of a build', () => {
+  const newLock = (): string => join(mkdtempSync(join(top, 'lock-')), 'lock')
+
+  it.each([
+    ['is empty', '', -20],
+    ['has the id of a live process', String(process.ppid), -20],
+    ['is from the future', '', 3_600],
+  ])('is taken over at once if nobody renews it, and it %s', async (_, content, seconds) => {
+    const path = newLock()
+    writeFileSync(path, content)
+    setAge(path, -seconds)
+    const lock = await takeLock(path, () => expect.unreachable('it waits'))
+    await lock.release()
+    expect(existsSync(path)).toBe(false)
+  })
+
+  it('is renewed while its owner blocks the thread, and keeps another build waiting', LONG, async () => {
+    const path = newLock()
+    const first = await takeLock(path, () => {})
+    setAge(path, 60)
+    const old = statSync(path).mtimeMs
+    const never = new Int32Array(new SharedArrayBuffer(4))
+    for (let looks = 0; looks < 600 && statSync(path).mtimeMs === old; looks++) Atomics.wait(never, 0, 0, 50)
+    const onWait = vi.fn(() => void first.release())
+    await (await takeLock(path, onWait)).release()
+    expect(onWait).toHaveBeenCalledOnce()
   })
 })
 

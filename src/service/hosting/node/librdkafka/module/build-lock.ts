@@ -1,18 +1,21 @@
 /**
  * Keeps two processes from compiling the same module at once. That would only waste time, so a lock is taken over as
- * soon as its owner seems to be gone.
+ * soon as its owner has stopped renewing it. A process id would not tell that: containers reuse and share these ids.
  */
-import { readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Worker } from 'node:worker_threads'
 
 const LOOK_EVERY_MS = 500
-/** The number of the owner may belong to another process by now. No step of a build takes this long. */
-const STALE_AFTER_MS = 10 * 60_000
+const RENEW_EVERY_MS = 500
+const STALE_AFTER_MS = 10_000
+
+/** It runs in a thread of its own, because the compilers block theirs for minutes. */
+const RENEW = `const { workerData: path } = require('node:worker_threads')
+setInterval(() => require('node:fs').utimes(path, new Date(), new Date(), () => {}), ${RENEW_EVERY_MS})`
 
 export interface BuildLock {
-  /** Shows that the build goes on. */
-  renew(): void
-  release(): void
+  release(): Promise<void>
 }
 
 /** @param onWait is called once if another process has the lock */
@@ -21,42 +24,24 @@ export async function takeLock(path: string, onWait: () => void): Promise<BuildL
     if (looks === 0) onWait()
     await sleep(LOOK_EVERY_MS)
   }
+  const renewer = new Worker(RENEW, { eval: true, workerData: path, execArgv: [] })
   return {
-    renew: () => ignoringAbsence(() => utimesSync(path, new Date(), new Date())),
-    release: () => rmSync(path, { force: true }),
+    async release() {
+      await renewer.terminate()
+      rmSync(path, { force: true })
+    },
   }
 }
 
 function tryToTake(path: string): boolean {
-  if (ignoringAbsence(() => isStale(path)) === true) rmSync(path, { force: true })
+  const renewedAt = statSync(path, { throwIfNoEntry: false })?.mtimeMs
+  // After the clock was set back, that time lies in the future.
+  if (renewedAt !== undefined && Math.abs(Date.now() - renewedAt) > STALE_AFTER_MS) rmSync(path, { force: true })
   try {
-    writeFileSync(path, String(process.pid), { flag: 'wx' })
+    writeFileSync(path, '', { flag: 'wx' })
     return true
   } catch (error) {
-    if (codeOf(error) === 'EEXIST') return false
-    throw error
-  }
-}
-
-function isStale(path: string): boolean {
-  const owner = Number(readFileSync(path, 'latin1'))
-  if (owner === process.pid || Date.now() - statSync(path).mtimeMs > STALE_AFTER_MS) return true
-  try {
-    // The file is empty until its owner has written the number.
-    if (owner > 0) process.kill(owner, 0)
-    return false
-  } catch (error) {
-    return codeOf(error) === 'ESRCH'
-  }
-}
-
-const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code
-
-function ignoringAbsence<T>(code: () => T): T | undefined {
-  try {
-    return code()
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
     throw error
   }
 }

@@ -24,7 +24,6 @@ async function build(client: WrappingClient): Promise<void> {
   const lock = await takeLock(`${target}.lock`, () => console.error(`waiting for another build of ${subject}`))
   let shown = -1
   const progress = (done: number, total: number): void => {
-    lock.renew()
     const tenths = Math.floor((10 * done) / total)
     if (shown < 0) console.error(`compiling ${subject} to WebAssembly, which takes some minutes and is done only once`)
     else if (tenths > shown) console.error(`compiling ${subject}: ${10 * tenths}%`)
@@ -34,7 +33,7 @@ async function build(client: WrappingClient): Promise<void> {
     if (existsSync(target)) return
     await compile({ sources: sourcesOf(client.folder), compilers: client.compilers()!, objects, target, progress })
   } finally {
-    lock.release()
+    await lock.release()
   }
 }
 

@@ -1,9 +1,9 @@
 /**
  * Compiles the module. Every object file is kept under the digest of its inputs, so an interrupted build goes on where
- * it stopped. Every file appears whole or not at all.
+ * it stopped. A power failure may damage a file, so an object file is used only if its checksum matches.
  */
 import { execFileSync } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -59,8 +59,8 @@ export async function compile({ sources, compilers, objects, target, progress }:
     const included = units.filter(([path]) => unit[1].includes(`#include "${basename(path)}"`))
     const inputs = new Map([...headers, ...included, unit])
     const file = join(objects, `${objectDigest(inputs)}.o`)
-    if (!existsSync(file)) writeWhole(file, await run(runClang, [...COMPILE_FLAGS, '-c', unit[0]], treeOf(inputs)))
-    compiled[`unit${index}.o`] = readFileSync(file)
+    compiled[`unit${index}.o`] =
+      intactObject(file) ?? keepObject(file, await run(runClang, [...COMPILE_FLAGS, '-c', unit[0]], treeOf(inputs)))
   }
   progress(units.length, units.length + LINK_STEPS)
   // Containers that share the cache may have the same process id.
@@ -72,6 +72,21 @@ export async function compile({ sources, compilers, objects, target, progress }:
   } finally {
     rmSync(draft, { force: true })
   }
+}
+
+const checksumOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
+const checksumFileOf = (file: string): string => `${file}.sha256`
+
+function intactObject(file: string): Uint8Array | undefined {
+  if (!existsSync(file) || !existsSync(checksumFileOf(file))) return undefined
+  const bytes = readFileSync(file)
+  return checksumOf(bytes) === readFileSync(checksumFileOf(file), 'latin1') ? bytes : undefined
+}
+
+function keepObject(file: string, bytes: Uint8Array): Uint8Array {
+  writeWhole(file, bytes)
+  writeWhole(checksumFileOf(file), checksumOf(bytes))
+  return bytes
 }
 
 async function run(runClang: RunClang, args: readonly string[], files: Tree): Promise<Uint8Array> {
