@@ -37,6 +37,7 @@ export type Output = Json | undefined
  *     if (f === 'push') return [true, [...state, value]]
  *     return [output === undefined || sameValue(output, state.at(-1) ?? null), state.slice(0, -1)]
  *   },
+ *   element: ({ f, value }, output) => (f === 'push' ? value : output),
  * }
  * ```
  */
