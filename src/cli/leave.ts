@@ -2,24 +2,18 @@
  * Ends the process when a command is done, or when code of the user has thrown outside of it. Timers and connections
  * that a config file has left open must not keep the process running.
  */
+import { flushOutput, releaseStandardOutput } from '../base/files/standard-output.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { isStartedByUser } from '../replay/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { ExitCode } from '../base/exit-code.ts'
 import { CliOutput } from './output.ts'
 
-/** Exits once the readers of standard output and error have taken everything, however slow they are. */
 export async function leave(): Promise<void> {
   // Tests and scripts run several commands in one process, which must go on after each of them.
-  if (!isStartedByUser()) return
-  await Promise.all([process.stdout, process.stderr].map(isWritten))
+  if (!isStartedByUser()) return releaseStandardOutput()
+  await flushOutput()
   process.exit()
-}
-
-function isWritten(stream: NodeJS.WriteStream): Promise<void> {
-  return new Promise(resolve => {
-    stream.write('', () => resolve())
-  })
 }
 
 /**
@@ -38,6 +32,6 @@ export function reportStrayErrors(): void {
     )
     new CliOutput().error(place === undefined ? error : mistake, process.argv.includes('--verbose'))
     process.exitCode = place === undefined ? ExitCode.Internal : ExitCode.Usage
-    void Promise.all([process.stdout, process.stderr].map(isWritten)).then(() => process.exit())
+    void flushOutput().then(() => process.exit())
   })
 }

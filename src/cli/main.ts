@@ -9,6 +9,8 @@ import { arrangeWords } from './arrange-words.ts'
 import { useCompileCache } from './compile-cache.ts'
 import { packageVersion, withCommonFlags } from './command-context.ts'
 import { ExitCode } from '../base/exit-code.ts'
+import { reserveStandardOutput } from '../base/files/standard-output.ts'
+import { plainText } from '../base/text/plain-text.ts'
 import { leave, reportStrayErrors } from './leave.ts'
 import { finalExitCode, print } from './output.ts'
 import { hideCredentials, withoutCredentials } from './redis-credentials.ts'
@@ -20,11 +22,12 @@ const program = new Command(commandName())
   .showSuggestionAfterError(true)
   .configureOutput({
     writeOut: text => print(withCommandName(text)),
-    outputError: (text, write) => write(withoutCredentials(text)),
+    outputError: (text, write) => write(plainText(withoutCredentials(text))),
   })
   .exitOverride()
 
 reportStrayErrors()
+reserveStandardOutput()
 
 const words = process.argv.slice(2)
 hideCredentials(words)

@@ -9,7 +9,7 @@ import { sourceStack } from '../base/runtime/source-stack.ts'
 import { writeTo } from '../base/files/descriptors.ts'
 import { withCommandName } from '../replay/shell-command.ts'
 import { reasonOf } from '../base/files/write-file.ts'
-import { plainText } from '../base/text/plain-text.ts'
+import { plainText, showInvisible } from '../base/text/plain-text.ts'
 import { maskedOutput } from '../base/secrets/secrets.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { EXIT_CODE_MEANINGS, ExitCode, strongest } from '../base/exit-code.ts'
@@ -97,7 +97,8 @@ export class CliOutput {
 
   style(style: Style, text: string): string {
     if (this.color === 'never') return text
-    const styled = styleText(style, maskedOutput(text), { validateStream: this.color !== 'always' })
+    // The escape characters of the text itself must not pass for those of the style.
+    const styled = styleText(style, showInvisible(maskedOutput(text)), { validateStream: this.color !== 'always' })
     return styled.replaceAll('\u001b', ESCAPE)
   }
 
@@ -137,6 +138,11 @@ export class CliOutput {
     print(`${text}\n`)
   }
 
+  /** Prints lines of JSON. The escapes of `plainText` are also those of JSON, so a parser reads the original text. */
+  json(text: string): void {
+    this.data(plainText(text))
+  }
+
   /** Prints a line unless --quiet is given. */
   note(text = ''): void {
     if (!this.quiet) this.line(text)
@@ -148,7 +154,7 @@ export class CliOutput {
    */
   progress(line: string | (() => string), force = false): void {
     if (!this.showsProgress) return
-    const text = (): string => maskedOutput(typeof line === 'string' ? line : line())
+    const text = (): string => displayed(typeof line === 'string' ? line : line())
     const now = Date.now()
     clearTimeout(this.heldBack)
     if (this.replacesProgress) {

@@ -1,4 +1,5 @@
 /** The message of the error that `runTrials` throws. */
+import { plainText } from '../../base/text/plain-text.ts'
 import { reasonLine } from '../../../checkers/verdict.ts'
 import { field } from '../../../reports/text/cause-lines.ts'
 import { count } from '../../base/text/words.ts'
@@ -21,7 +22,10 @@ const MAX_OTHERS = 10
 export const worstFirst = ({ failures }: CampaignOutcome): DistinctFailure[] =>
   failures.toSorted((a, b) => Number(isMinor(a.anomaly)) - Number(isMinor(b.anomaly)))
 
-export function errorText(outcome: CampaignOutcome, output: TestOutput): string {
+/** Test runners print it as it is. */
+export const errorText = (outcome: CampaignOutcome, output: TestOutput): string => plainText(textOf(outcome, output))
+
+function textOf(outcome: CampaignOutcome, output: TestOutput): string {
   const found = worstFirst(outcome).map(one => failureText({ ...one, text: [one.text, ...keepLine(one)].join('\n') }))
   if (found.length > 0)
     return [...found, ...expiredLines(outcome), ...proposedLines(outcome), ...output.errors].join('\n')

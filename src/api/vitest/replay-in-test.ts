@@ -1,4 +1,5 @@
 /** Replays one run for `replayToken`, `regressions` and `TRIAL_REPLAY`, and throws unless it shows what is expected. */
+import { plainText } from '../../base/text/plain-text.ts'
 import type { TestCase } from '../../../reports/report-model.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isPortableSeed, isToken } from '../../base/names/token-form.ts'
@@ -103,7 +104,7 @@ export async function checkReplay(
   if (result !== undefined && shows(replayed, expect)) return result
   await replayed.pendingReport?.write()
   const error = (...lines: string[]): Error =>
-    new Error([...lines, ...output.errors].join('\n') + (run === undefined ? '' : serviceOutputInError(run)))
+    new Error(plainText([...lines, ...output.errors].join('\n')) + (run === undefined ? '' : serviceOutputInError(run)))
   if (failures.length > 0 && !excusesClusterBug) {
     await scope.attach(failures[0]!.report)
     const texts = failures.flatMap(failure => [failure.text, ...(isKept ? [] : keepLine(failure))])

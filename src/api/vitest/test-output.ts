@@ -65,9 +65,10 @@ export class TestOutput implements CampaignOutput {
   }
 }
 
-/** Test runners print only the message of an error, so it must have the hint. */
+/** Test runners print only the message of an error, and print it as it is. So it must have the hint, and be plain. */
 export function throwWithHint(error: unknown): never {
-  if (error instanceof TrialError && error.hint !== undefined && !error.message.includes(error.hint))
-    throw new TrialError(error.code, `${error.message} (${error.hint})`, error.hint)
-  throw error
+  if (!(error instanceof TrialError)) throw error
+  const { code, message, hint } = error
+  const text = plainText(hint === undefined || message.includes(hint) ? message : `${message} (${hint})`)
+  throw text === message ? error : new TrialError(code, text, hint)
 }

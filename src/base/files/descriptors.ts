@@ -4,6 +4,7 @@
  */
 import { closeSync, openSync, readSync, writeSync } from 'node:fs'
 import { Socket } from 'node:net'
+import { writeToStream } from './standard-output.ts'
 
 /** Text or bytes; an iterable of parts when the content may exceed the longest string of Node. */
 export type Content = string | Uint8Array | Iterable<string | Uint8Array>
@@ -38,7 +39,7 @@ export function fill(descriptor: number, content: Content): void {
 export function writeTo(descriptor: number, content: Content): void {
   const stream = descriptor === 1 ? process.stdout : descriptor === 2 ? process.stderr : undefined
   for (const part of joined(content)) {
-    if (stream instanceof Socket) stream.write(part)
+    if (stream instanceof Socket) writeToStream(stream, part)
     else writeAll(descriptor, typeof part === 'string' ? Buffer.from(part) : part)
   }
 }

@@ -1,5 +1,6 @@
 /** Worker thread of `trial check`. Receives one request at its start; a shared flag requests it to stop early. */
 import { parentPort, workerData } from 'node:worker_threads'
+import { flushOutput } from '../../base/files/standard-output.ts'
 import { checkFile } from './check-file.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
 
@@ -11,13 +12,15 @@ const check = (what: CheckRequest): CheckOutcome =>
 
 async function checkWithModel(file: string): Promise<CheckOutcome> {
   // Loaded here, because most checks need no user's code.
-  const { asMistakeOfModel, loadModel, notesOnModel } = await import('./load-model.ts')
-  const usersModel = await loadModel(file)
+  const { withModel, notesOnModel } = await import('./load-model.ts')
   try {
-    const outcome = check({ ...request, usersModel })
-    return { ...outcome, notes: [...(outcome.notes ?? []), ...notesOnModel(usersModel, outcome)] }
-  } catch (error) {
-    throw asMistakeOfModel(error, file)
+    return await withModel(file, usersModel => {
+      const outcome = check({ ...request, usersModel })
+      return { ...outcome, notes: [...(outcome.notes ?? []), ...notesOnModel(usersModel, outcome)] }
+    })
+  } finally {
+    // The thread is terminated after its result, which would drop what the model has printed.
+    await flushOutput()
   }
 }
 

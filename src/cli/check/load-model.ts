@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs'
 import { types } from 'node:util'
 import * as z from 'zod/mini'
+import { ExitCall, withoutExit } from '../../../workloads/user/scripts/refuse-exit.ts'
 import type { Model } from '../../../checkers/linearizability/model.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { isFields } from '../../base/kinds.ts'
@@ -42,8 +43,18 @@ const modelSchema = z.object({
   ...Object.fromEntries(OPTIONAL_METHODS.map(name => [name, z.optional(method)])),
 })
 
+/** Calls `use` with the model in this file. @throws TrialError if the model throws or calls `process.exit` */
+export async function withModel<T>(path: string, use: (model: Model) => T): Promise<T> {
+  const model = await withoutExit(() => loadModel(path)).catch((error: unknown) => {
+    throw asMistakeOfModel(error, `the model in '${path}'`)
+  })
+  return withoutExit(async () => use(model)).catch((error: unknown) => {
+    throw asMistakeOfModel(error, `the model '${model.name}' in '${path}'`)
+  })
+}
+
 /** The default export, or else the only export with a `step`. @throws TrialError */
-export async function loadModel(path: string): Promise<Model> {
+async function loadModel(path: string): Promise<Model> {
   const refuse = (problem: string, hint = HINT): never => {
     throw new TrialError('usage', `model file '${path}' ${problem}`, hint)
   }
@@ -82,12 +93,18 @@ export function notesOnModel(model: Model, { results }: CheckOutcome): string[] 
 }
 
 /** An error that the code of the model has thrown, as a mistake of its author. Any other error is unchanged. */
-export function asMistakeOfModel(error: unknown, path: string): unknown {
+function asMistakeOfModel(error: unknown, subject: string): unknown {
   const place = error instanceof TrialError ? undefined : thrownAt(error)
+  if (error instanceof ExitCall)
+    return new TrialError(
+      'usage',
+      `${subject} called ${error.message}${place === undefined ? '' : ` (${place})`}`,
+      'to reject a result, return [false, state] from `step`',
+    )
   if (place === undefined && error instanceof Error) return error
   return new TrialError(
     'usage',
-    `the model in '${path}' threw: ${error instanceof Error ? `${error.message} (${place})` : shownValue(error)}`,
+    `${subject} threw: ${error instanceof Error ? `${error.message} (${place})` : shownValue(error)}`,
     'no function of a model may throw: each must take any call and result, and undefined for an unknown outcome',
   )
 }

@@ -78,7 +78,7 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
     const log = writeLog(name, text, flags.out, output)
     warnings?.forEach(warn)
     code = strongest(code, EXIT_CODES[diagnosis.verdict])
-    if (flags.json === true) output.data(JSON.stringify({ ...diagnosis, log }))
+    if (flags.json === true) output.json(JSON.stringify({ ...diagnosis, log }))
     else {
       printStages(diagnosis, output)
       printRemarks(diagnosis, output)

@@ -62,6 +62,7 @@ export function defineReport(command: Command): void {
           const text = render(model, name, join(folder, PAGE_FILE))
           if (path !== undefined) writeWhole(path, text)
           else if (name === 'pretty') printReport(model, join(folder, PAGE_FILE), output)
+          else if (name === 'json') output.json(text.trimEnd())
           else output.data(text.trimEnd())
         }
         return ExitCode.Valid

@@ -83,7 +83,7 @@ async function printTrace(input: string, flags: TraceFlags, output: CliOutput): 
       continue
     }
     for (const part of parts) {
-      if (name === 'jsonl') output.data(part.trimEnd())
+      if (name === 'jsonl') output.json(part.trimEnd())
       else output.text(part)
       // Lets an error of standard output arrive: its reader may have gone, as in `trial trace latest | head`.
       await setImmediate()

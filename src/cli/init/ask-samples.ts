@@ -1,6 +1,7 @@
 /** Asks in a terminal for the sample that `trial init` lacks. */
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { releaseStandardOutput, reserveStandardOutput } from '../../base/files/standard-output.ts'
 import { writeWhole } from '../../base/files/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { firstSamples } from '../../init/given/given-input.ts'
@@ -23,9 +24,13 @@ export const canAsk = (output: CliOutput): boolean => output.columns !== undefin
 
 /** @returns an empty text at the end of the input */
 function ask(question: string): Promise<string> {
+  releaseStandardOutput()
   const lines = createInterface({ input: process.stdin, output: process.stdout, prompt: question })
   return new Promise(resolve => {
-    lines.once('close', () => resolve(''))
+    lines.once('close', () => {
+      reserveStandardOutput()
+      resolve('')
+    })
     // While it reads, the terminal sends no signal.
     lines.once('SIGINT', () => {
       lines.close()

@@ -115,7 +115,7 @@ function jsonLines({ output, path, isInput = false }: ReporterDestination): Repo
     if (path !== undefined && !isGivenUp) isGivenUp = !output.attempt(() => use((file ??= new LineFile(path))))
   }
   const write = (line: string): void => {
-    if (path === undefined) output.data(line)
+    if (path === undefined) output.json(line)
     else if (isInput) held.push(`${line}\n`)
     else attempt(open => open.write(line))
   }

@@ -48,6 +48,13 @@ describe('trial check with the module of a model', () => {
     expect(valid.stdout).not.toContain('note:')
   })
 
+  it('prints only JSON to standard output, and all that the model logs to standard error', LONG, async () => {
+    const logging = STACK.replace("if (f === 'push')", "console.log('step', f)\n    $&")
+    const { stdout, stderr } = await check(logging, popping(['b', 2]), '--reporter', 'json')
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'valid' })
+    expect(stderr).toContain('step push\nstep push\nstep pop\n')
+  })
+
   it('checks keys separately on request', LONG, async () => {
     expect((await check(STACK, popping(['a', 1]), '--independent')).code).toBe(0)
   })
@@ -69,8 +76,13 @@ describe('trial check with the module of a model', () => {
     ['export default {', "model file 'stack.ts' failed to load"],
     [
       `${STACK}export default { ...stack, step: (state: any) => state.a.b }`,
-      "the model in 'stack.ts' threw: Cannot read",
+      "the model 'stack' in 'stack.ts' threw: Cannot read",
     ],
+    [
+      `${STACK}export default { ...stack, step: () => process.exit(0) }`,
+      "the model 'stack' in 'stack.ts' called process.exit(0) (stack.ts:",
+    ],
+    [`${STACK}process.exit(0)`, "model file 'stack.ts' failed to load: process.exit(0)"],
     [`${STACK}export default { ...stack, leaves: () => [] }`, '`leaves` of the model stack is wrong'],
   ])('refuses a wrong module, %#', LONG, async (module, message) => {
     expect(await check(module, popping(['b', 2]))).toMatchObject({ code: 64, stderr: expect.stringContaining(message) })

@@ -22,10 +22,11 @@ const tsconfig = (target: string): string => JSON.stringify({ compilerOptions: {
 const PROJECT = {
   'package.json': '{"type":"module"}',
   'tsconfig.json': tsconfig('./src/p1.ts'),
-  'trial.config.ts': `import { defineService } from 'kafka-trial'
+  'trial.config.ts': `import { writeSync } from 'node:fs'
+    import { defineService } from 'kafka-trial'
     const { shared } = await import('./src/' + 'shared.js')
     process.loadEnvFile()
-    console.log('pid', process.pid)
+    writeSync(1, 'pid ' + process.pid + '\\n')
     export default { workloads: [defineService({
       name: 'app', entry: './src/main.ts', instances: 1, feeds: [{ name: 'in' }], records: [1, 1],
       env: { GIVEN: shared + ' ' + process.env.LEVEL }, sqlite: { file: 'app.db', migrations: ['./migrate.cjs', './sql'] },

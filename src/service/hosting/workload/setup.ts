@@ -5,6 +5,7 @@
  */
 import { createHash, randomUUID } from 'node:crypto'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { plainText } from '../../../base/text/plain-text.ts'
 import type { RecordedEvents } from '../../../../workloads/contract.ts'
 import type { WrittenFiles } from '../../../backend/processes/files/run-files.ts'
 import { maskedSentences } from '../../../base/secrets/secrets.ts'
@@ -42,7 +43,7 @@ export class Setup {
   private readonly key: string
   /** Most callers have no output to give, and a copy of the project must not be silent. */
   private warn = (sentence: string): void =>
-    console.warn(`warning: ${this.definition.name}: ${maskedSentences(sentence)}`)
+    console.warn(plainText(`warning: ${this.definition.name}: ${maskedSentences(sentence)}`))
 
   /** @returns undefined for a definition without `setup` */
   static of(definition: ServiceDefinition, folder: string, databases: Databases): Setup | undefined {
