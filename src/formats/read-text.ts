@@ -4,14 +4,21 @@ import { dirname, isAbsolute, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { LimitError } from '../base/files/input-limits.ts'
 import { readWithin } from '../base/files/read-file.ts'
-import { decodeLeniently } from '../base/files/file-text.ts'
+import { decodeFile, decodeLeniently } from '../base/files/file-text.ts'
 import { errorAt, type FilePlace } from './places.ts'
 
 // oxlint-disable-next-line no-control-regex
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000e-\u0019]/
 
+const AS_TEXT = 'unpack it, or save it as UTF-8'
+
 /** @param namedAt the place in another file that names this one */
-export function readConfigText(file: string, namedAt?: FilePlace): string {
+export const readConfigText = (file: string, namedAt?: FilePlace): string => textOf(file, decodeFile, namedAt)
+
+/** For a file that nobody has named, so that bytes which are not UTF-8 are no reason to stop. */
+export const readFoundText = (file: string): string => textOf(file, decodeLeniently)
+
+function textOf(file: string, decode: typeof decodeFile, namedAt?: FilePlace): string {
   const refuse = (cause: string, hint: string): Error =>
     namedAt === undefined ? errorAt({ file }, `this ${cause}`, hint) : errorAt(namedAt, `${file} ${cause}`, hint)
   let bytes: Uint8Array
@@ -26,8 +33,8 @@ export function readConfigText(file: string, namedAt?: FilePlace): string {
       : refuse(`cannot be read (${code})`, 'check its permissions')
   }
   // The log of a broker, which lists its settings, may have colours.
-  const text = stripVTControlCharacters(decodeLeniently(bytes))
-  if (CONTROL_CHARACTER.test(text)) throw refuse('is not a text file', 'unpack it, or save it as UTF-8')
+  const text = stripVTControlCharacters(decode(bytes, file, AS_TEXT))
+  if (CONTROL_CHARACTER.test(text)) throw refuse('is not a text file', AS_TEXT)
   return withPlainLines(text)
 }
 

@@ -137,6 +137,19 @@ export class ByteWindow {
     }
   }
 
+  /** Call this where an operation must begin, because an excerpt would not show the mark. @throws TrialError('input') */
+  protected refuseByteOrderMark(): void {
+    const { bytes, at } = this
+    if (bytes[at] !== 0xef) return
+    if (this.end - at < 3 && !this.drained) throw NEED_MORE
+    if (bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf)
+      throw new TrialError(
+        'input',
+        `line ${this.line}: a byte order mark in the middle of the history, as in files that were joined.`,
+        'Save each file as UTF-8 without that mark before you join them.',
+      )
+  }
+
   /** The rest of the line from `from`, shortened, for errors. */
   protected excerpt(from: number): string {
     let to = from

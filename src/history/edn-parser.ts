@@ -83,6 +83,7 @@ export class EdnParser extends EdnTokens {
       this.ended = true
       return null
     }
+    this.refuseByteOrderMark()
     if (this.ended) throw this.wrong(`'${this.excerpt(this.at)}' follows the end of the history.`)
     if ((byte === 0x5b || byte === 0x28) && !this.started) {
       this.at++

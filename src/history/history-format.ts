@@ -1,4 +1,5 @@
 /** Recognises the format of a history by its first characters. */
+import { ZERO_BYTES } from '../base/files/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { type ByteSource, recognise } from './byte-source.ts'
 import { isLogHead } from './log-lines.ts'
@@ -26,7 +27,7 @@ export function recogniseFormat(source: ByteSource): readonly [ReadFormat, ByteS
 function formatOf(head: string, ended: boolean): ReadFormat | undefined {
   const text = head.replace(/^[\s,]*/, '')
   if (text.slice(0, BINARY_HEAD).includes('\0'))
-    throw new TrialError('input', 'this is not a text file.', 'Unpack it, or save it as UTF-8.')
+    throw new TrialError('input', `this is not a text file: it ${ZERO_BYTES}.`, 'Unpack it, or save it as UTF-8.')
   if (text === '') return ended ? 'jsonl' : undefined
   if (/^[;#(]/.test(text)) return 'edn'
   // In a map or a vector, the first character after the brackets decides: JSON has no `:`, `;`, `#` or `(` there.

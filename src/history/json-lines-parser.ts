@@ -109,6 +109,7 @@ export class JsonLinesParser extends ByteWindow {
 
   private operation(): ReadOperation {
     const start = (this.lineStart = this.at)
+    this.refuseByteOrderMark()
     if (this.list === 'closed')
       throw new TrialError('input', `line ${this.line}: '${this.excerpt(start)}' follows the end of the history.`, HINT)
     if (this.bytes[start] !== 0x7b) throw this.notAnOperation(start)

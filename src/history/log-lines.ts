@@ -10,6 +10,7 @@ const OPERATION = /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+(:\S+)(?:\s
 const UNFINISHED = /(?:^|\s)(?:\d+|:nemesis)\s+:[a-z]*(?:\s+:\S*)?\s*$/
 const LEVEL = /^(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\s/
 const DATE = /^\d{4}-\d\d-\d\d[T ]/
+const MARK = Buffer.from('\ufeff').toString('latin1')
 const CHUNK = 1 << 18
 /** If the first line does not look like a log within this many characters, the file is read as JSON. */
 const LONGEST_HEAD = 40
@@ -56,6 +57,8 @@ export class LogLines {
   private operation(line: string): string {
     const [, process, type, f, rest = ''] = OPERATION.exec(line.trimEnd()) ?? []
     if (process === undefined) {
+      // A byte order mark must not hide an operation, so the parser gets this line to refuse it.
+      if (line.startsWith(MARK) && OPERATION.test(line.slice(MARK.length).trimEnd())) return line
       if (line.trim() !== '') this.skipped++
       return ''
     }

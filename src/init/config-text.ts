@@ -1,4 +1,5 @@
 /** Turns a draft of `trial init` into the source text of a config file that calls `defineService`. */
+import { isSqlFile } from '../base/files/file-names.ts'
 import type { MetadataMode } from '../config/cluster.ts'
 import type { Code, Draft, DraftFeed, DraftMigration, DraftProgram } from './draft.ts'
 import { entitiesOf } from './records/draft-entities.ts'
@@ -83,7 +84,7 @@ function startFields(program: DraftProgram, path: (file: string) => string) {
 
 function databaseField({ database, written }: DraftProgram, path: (file: string) => string): string {
   const { name, migrations } = database!
-  const texts = migrations.map(one => (/\s/.test(one) && !one.endsWith('.sql') ? quoted(written.text(one)) : path(one)))
+  const texts = migrations.map(one => (/\s/.test(one) && !isSqlFile(one) ? quoted(written.text(one)) : path(one)))
   return texts.length === 0
     ? `database: ${quoted(name)}`
     : block('database: ', [`name: ${quoted(name)}`, block('migrations: ', texts, '[]', 6)], '{}', 4)
@@ -108,7 +109,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {
     const texts = all.map(one =>
       typeof one === 'string'
-        ? /\s/.test(one) && !one.endsWith('.sql')
+        ? /\s/.test(one) && !isSqlFile(one)
           ? quoted(written.text(one))
           : path(one)
         : `{ entry: ${one.isOfPackage ? quoted(one.entry) : path(one.entry)}, ` +

@@ -2,6 +2,7 @@
  * Learns the config of a Node.js service that runs in the simulation. It makes a first draft from the source code, and
  * passes the draft with the learners for this runtime to the main loop of `trial init` (learn.ts).
  */
+import { isSqlFile } from '../base/files/file-names.ts'
 import { sinkName } from '../base/names/sink-name.ts'
 import { withoutIds } from '../service/side-effects.ts'
 import type { Draft, Learner, ObservedRecord } from './draft.ts'
@@ -49,7 +50,7 @@ function firstDraft(service: FoundService, isTried: boolean) {
   const variables = new VariablesLearner(
     service,
     given,
-    candidates.flatMap(({ files }) => files).filter(file => !file.endsWith('.sql')),
+    candidates.flatMap(({ files }) => files).filter(file => !isSqlFile(file)),
   )
   // A shared library may have a database that this service never opens.
   const hasPostgres = usesPostgres(service, isTried ? ownFiles(service) : service.files)
@@ -60,7 +61,10 @@ function firstDraft(service: FoundService, isTried: boolean) {
     args: entry.args,
     preload: entry.preload ?? [],
     cwd: folder,
-    env: variables.first(tables.likeliest?.files.filter(file => !/\.sql$|package\.json$/.test(file)) ?? [], isTried),
+    env: variables.first(
+      tables.likeliest?.files.filter(file => !isSqlFile(file) && !file.endsWith('package.json')) ?? [],
+      isTried,
+    ),
     ports: {},
     feeds: isTried ? [] : subscribedTopics(service).map(topic => ({ topic, fields: {} })),
     writes: [],

@@ -3,6 +3,7 @@
  * service's side effects. It sets a role only if that is beyond doubt, and otherwise leaves it to the user.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { isSqlFile } from '../base/files/file-names.ts'
 import { STORE_NAMES, STORES } from '../service/definition/stores.ts'
 import type { SinkRole } from '../../checkers/sinks.ts'
 import { masked } from '../base/secrets/secrets.ts'
@@ -193,7 +194,7 @@ function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads
   const databases = [postgres, sqlite, ...withTables].filter(database => database !== undefined)
   const paths = databases.flatMap(({ migrations }) => migrations).filter(one => typeof one === 'string')
   const migrations = project.files.filter(file => paths.some(path => isBelow(path, file)))
-  const scripts = migrations.filter(file => file.endsWith('.sql')).map(file => project.text(file) ?? '')
+  const scripts = migrations.filter(isSqlFile).map(file => project.text(file) ?? '')
   const env = Object.entries(draft.env).map(([name, value]) => [name, written.setting(name, value)] as const)
   const topics = [
     ...draft.writes,

@@ -70,8 +70,16 @@ describe('one history', () => {
   })
 
   it.each([
-    ['a zip archive', 'PK\u0003\u0004\u0014\u0000rest', /^this is not a text file\. Unpack it/],
-    ['UTF-16 without a mark', Buffer.from(TEXT, 'utf16le'), /^this is not a text file\. .*save it as UTF-8/],
+    ['a zip archive', 'PK\u0003\u0004\u0014\u0000rest', /^this is not a text file: .* packed file does\. Unpack it/],
+    ['UTF-16 without a mark', Buffer.from(TEXT, 'utf16le'), /UTF-16 without a byte order mark.*save it as UTF-8/],
+    ['joined files of JSON', `${LINES[0]}\n\uFEFF${LINES[1]}\n`, /^line 2: a byte order mark/],
+    ['joined lists', `[${LINES[0]}]\n\uFEFF[${LINES[1]}]\n`, /^line 2: a byte order mark/],
+    [
+      'joined files of EDN',
+      '{:process 0, :type :invoke, :f :read}\n\uFEFF{:process 0}\n',
+      /^line 2: a byte order mark/,
+    ],
+    ['joined logs', '0\t:invoke\t:read\tnil\n\uFEFF0\t:ok\t:read\t1\n', /^line 2: a byte order mark/],
     ['UTF-16 that is damaged', Buffer.from(`\uFEFF${TEXT}\uD800x`, 'utf16le'), /^this is not UTF-16 text/],
     ['gzip that is cut off', gzipSync(TEXT.repeat(9)).subarray(0, 90), /gzip file is incomplete or damaged.*gzip -dc/],
     ['operations in a field', `{"seed": 1, "history": [${LINES[0]}]}`, /a list 'history'\. .*jq '\.history'/],

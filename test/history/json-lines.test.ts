@@ -122,7 +122,7 @@ describe('writing and reading', () => {
   it('accept a byte order mark, carriage returns, blank lines and a missing last line break', () => {
     const text = `\uFEFF${line({})}\r\n\r\n   \n${line({ index: 1, process: 1 })}`
     expect(parseHistory(text).map(({ process }) => process)).toEqual([0, 1])
-    expect(refusal(`${line({})}\n\uFEFF${line({ index: 1, process: 1 })}`)).toContain('line 2: not JSON')
+    expect(refusal(`${line({})}\n\uFEFF${line({ index: 1, process: 1 })}`)).toContain('line 2: a byte order mark')
   })
 
   it('number operations without an index, take an absent value for null, and an absent time for that before', () => {

@@ -9,8 +9,13 @@ export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }
 
+const SAVE_AS_UTF8 = 'save it as UTF-8'
+
+/** Such bytes are valid UTF-8, but text has none. */
+export const ZERO_BYTES = 'has zero bytes, as UTF-16 without a byte order mark or a packed file does'
+
 /** The text of a file that is read in parts. `name` is for the message. @throws TrialError('input') */
-export function* decodeParts(parts: Iterable<Uint8Array>, name?: string): Generator<string> {
+export function* decodeParts(parts: Iterable<Uint8Array>, name?: string, hint = SAVE_AS_UTF8): Generator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   try {
     for (const part of parts) {
@@ -22,13 +27,18 @@ export function* decodeParts(parts: Iterable<Uint8Array>, name?: string): Genera
     if (!(error instanceof TypeError)) throw error
     const file = name === undefined ? 'this' : `'${name}'`
     const encoding = decoder?.encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'
-    throw new TrialError('input', `${file} is not ${encoding} text`, 'save it as UTF-8')
+    throw new TrialError('input', `${file} is not ${encoding} text`, hint)
   }
 }
 
-export const decodeFile = (bytes: Uint8Array, name: string): string => [...decodeParts([bytes], name)].join('')
+/** For each file whose text a trial uses, and which a wrong character would change. @throws TrialError('input') */
+export function decodeFile(bytes: Uint8Array, name: string, hint = SAVE_AS_UTF8): string {
+  const text = [...decodeParts([bytes], name, hint)].join('')
+  if (text.includes('\0')) throw new TrialError('input', `'${name}' is not UTF-8 text: it ${ZERO_BYTES}`, hint)
+  return text
+}
 
-/** For code, SQL and settings, in which Node and other tools also let a comment in another encoding pass. */
+/** For code, which Node also reads in this way, and for files that are only searched, which must not stop a run. */
 export const decodeLeniently = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes)
 
 /**

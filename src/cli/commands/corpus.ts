@@ -8,6 +8,7 @@ import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Command } from 'commander'
 import * as z from 'zod/mini'
+import { isHidden } from '../../base/files/file-names.ts'
 import { findMismatch, pathBelow, text } from '../../base/schema.ts'
 import { readWithin } from '../../base/files/read-file.ts'
 import { isFailing, type OutcomeCase } from '../../base/outcome.ts'
@@ -168,7 +169,7 @@ function moveAway(path: string): string {
 export function corpusFiles(dir: string): string[] {
   return existsSync(dir)
     ? readdirSync(dir)
-        .filter(name => name.endsWith(SUFFIX))
+        .filter(name => name.endsWith(SUFFIX) && !isHidden(name))
         .sort()
         .map(name => join(dir, name))
     : []

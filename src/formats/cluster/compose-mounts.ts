@@ -3,7 +3,7 @@ import { basename, join, posix, resolve } from 'node:path'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ComposeService } from '../compose-services.ts'
 import { placed } from '../places.ts'
-import { filesAt, isPlainFile, readConfigText } from '../read-text.ts'
+import { filesAt, isPlainFile, readFoundText } from '../read-text.ts'
 import { commandOf } from './compose-commands.ts'
 import type { FoundParts } from './found.ts'
 import { knownImage, partsOfImage } from './images.ts'
@@ -20,7 +20,7 @@ const OF_COMPOSE = /^services:[^]*^ +image:/m
 /** Undefined: it is missing, binary, too large or not readable for this user. */
 function textIfReadable(file: string | undefined): string | undefined {
   try {
-    return file !== undefined && isPlainFile(file) ? readConfigText(file) : undefined
+    return file !== undefined && isPlainFile(file) ? readFoundText(file) : undefined
   } catch (error) {
     if (error instanceof TrialError) return undefined
     throw error

@@ -6,7 +6,7 @@ import { servicesIn } from '../compose-services.ts'
 import type { FoundParts } from './found.ts'
 import { errorAt, textOf } from '../places.ts'
 import { readProperties, unknownFormat } from './properties.ts'
-import { filesAt, isPlainFile, readConfigText } from '../read-text.ts'
+import { filesAt, isPlainFile, readConfigText, readFoundText } from '../read-text.ts'
 import { propertiesDocuments, withoutMavenVariables, yamlDocuments } from '../settings-documents.ts'
 import { addSnapshot } from './running-cluster.ts'
 import { isSnapshot, parseSnapshot } from './snapshot-file.ts'
@@ -68,7 +68,7 @@ function skipOtherProfiles(files: readonly string[], found: FoundParts): void {
   const folders = new Set(files.filter(isApplicationFile).map(file => dirname(file)))
   for (const file of [...folders].flatMap(filesAt).filter(isApplicationFile).sort()) {
     if (passed.has(resolve(file)) || !isPlainFile(file)) continue
-    const text = readConfigText(file)
+    const text = readFoundText(file)
     skipText({ file }, text, found)
     const documents = file.endsWith('.properties') ? propertiesDocuments(file, text) : yamlDocuments(file, text)
     if (documents.flat().some(([key]) => mayHideAcks(key)))

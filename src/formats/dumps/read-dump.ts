@@ -1,5 +1,7 @@
 /** Reads a whole dump, and keeps the id and the place of each record. Every line is used, counted or refused. */
-import { createHash } from 'node:crypto'
+import { createHash, type Hash } from 'node:crypto'
+import { LimitError } from '../../base/files/input-limits.ts'
+import { ZERO_BYTES } from '../../base/files/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { count, listed } from '../../base/text/words.ts'
 import { dumpEntries, type OtherLines } from './dump-entries.ts'
@@ -72,10 +74,29 @@ export interface DumpOptions {
 }
 
 /** @throws TrialError('input') */
-export function readDump(file: DumpFile, { table, keepsTombstones, needsContent, report }: DumpOptions): Dump {
+export function readDump(file: DumpFile, options: DumpOptions): Dump {
+  const hash = createHash('sha1')
+  let hasZeroBytes: boolean | undefined
+  function* lines(): Generator<string> {
+    for (const line of dumpLines(file.path, hash)) {
+      hasZeroBytes ??= line.includes('\0')
+      yield line
+    }
+  }
+  try {
+    return dumpOf(file, lines(), hash, options)
+  } catch (error) {
+    // Keys and values may be binary, so zero bytes alone are no reason to refuse a dump.
+    if (hasZeroBytes !== true || !(error instanceof TrialError) || error instanceof LimitError) throw error
+    const hint = ['if it is UTF-16, save it as UTF-8', error.hint ?? []].flat().join('; otherwise: ')
+    throw new TrialError(error.code, `${error.message}; the file ${ZERO_BYTES}`, hint)
+  }
+}
+
+function dumpOf(file: DumpFile, lines: Iterable<string>, hash: Hash, options: DumpOptions): Dump {
+  const { table, keepsTombstones, needsContent, report } = options
   const { path } = file
   const field = new IdField(file)
-  const hash = createHash('sha1')
   const other: OtherLines = { empty: 0, total: undefined }
   const byName = new Map<string, DumpPartition>()
   let seen = 0
@@ -84,7 +105,7 @@ export function readDump(file: DumpFile, { table, keepsTombstones, needsContent,
   let joined = 0
   let first: DumpRecord | undefined
   let guess: string | undefined
-  for (const entry of dumpEntries(dumpLines(path, hash), path, other))
+  for (const entry of dumpEntries(lines, path, other))
     for (const record of recordsOf(entry, field.reading)) {
       const { line, format, value } = record
       if (format !== (first ??= record).format) {

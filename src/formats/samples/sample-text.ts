@@ -1,6 +1,6 @@
 /** Reads the start of a file of samples as text, and tells binary records from text in another encoding. */
 import { stripVTControlCharacters } from 'node:util'
-import { decodeParts } from '../../base/files/file-text.ts'
+import { decodeParts, ZERO_BYTES } from '../../base/files/file-text.ts'
 import { limitOf } from '../../base/files/input-limits.ts'
 import { readStart } from '../../base/files/read-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -25,6 +25,12 @@ export const binaryError = (file: string): TrialError =>
       "`kafka-protobuf-console-consumer`; the feed's `schema` encodes them again",
   )
 
+/** Zero bytes may also be those of binary records, so the error names both causes. */
+function zeroBytesError(file: string): TrialError {
+  const problem = `'${file}' ${ZERO_BYTES}, or a binary value or key, such as Avro or protobuf`
+  return new TrialError('input', problem, `save it as UTF-8, ${binaryError(file).hint}`)
+}
+
 /** @param name of the file, for messages. @throws TrialError('input') */
 export function readSampleText(path: string, name = path): SampleText {
   let bytes: Buffer
@@ -37,15 +43,18 @@ export function readSampleText(path: string, name = path): SampleText {
   // The header of the schema registry is valid UTF-8.
   if (bytes[0] === 0 && bytes[1] === 0) throw binaryError(name)
   const isCut = bytes.length > limitOf('file-size')
+  let text: string
   try {
     // The decoder is not run to its end after a cut, which may lie inside a character.
     const parts = decodeParts([bytes], name)
-    const text: string = isCut ? parts.next().value : [...parts].join('')
-    // jq prints colours.
-    const plain = text.includes('\u001b') ? stripVTControlCharacters(text) : text
-    return { text: plain.replace(/\r\n?/g, '\n'), isCut }
+    text = isCut ? parts.next().value : [...parts].join('')
   } catch (error) {
+    if (bytes.includes(0)) throw zeroBytesError(name)
     const raw = bytes.toString('latin1')
     throw hasControlCharacter(raw) || ESCAPED_CONTROL_CHARACTER.test(raw) ? binaryError(name) : error
   }
+  if (text.includes('\0')) throw zeroBytesError(name)
+  // jq prints colours.
+  const plain = text.includes('\u001b') ? stripVTControlCharacters(text) : text
+  return { text: plain.replace(/\r\n?/g, '\n'), isCut }
 }

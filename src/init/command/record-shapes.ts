@@ -2,6 +2,7 @@
  * Guesses the records that a program expects in a topic, from the schemas, types and JSON keys in its source code.
  * `trial init` tries these guesses in turn on a service that runs as a real process, whose code it cannot instrument.
  */
+import { isSqlFile } from '../../base/files/file-names.ts'
 import { FIRST_ID } from '../../service/side-effects.ts'
 import type { Code } from '../draft.ts'
 import { definitionsOf } from '../project/find-migrations.ts'
@@ -69,7 +70,7 @@ export class RecordShapes {
     this.types = dataTypesOf(this.code, isSnake)
     this.hints = hintsOf(project)
     this.columns = [
-      ...project.files.filter(file => file.endsWith('.sql')).map(file => project.text(file) ?? ''),
+      ...project.files.filter(isSqlFile).map(file => project.text(file) ?? ''),
       ...files.flatMap(file => definitionsOf(project, file)),
     ].flatMap(columnsIn)
   }

@@ -3,6 +3,7 @@
  * reading, writing), this file suggests the config lines and flags that are likely to get it further.
  */
 import { posix, relative, resolve, sep } from 'node:path'
+import { isSqlFile } from '../../base/files/file-names.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
 import { shortened } from '../../base/text/shortened.ts'
 import { listed } from '../../base/text/words.ts'
@@ -175,9 +176,7 @@ export function setupAdvice(what: string, does: string, names: readonly string[]
   const pattern = new RegExp(`\\b(?:${names.map(name => name.replace(/\W/g, '\\$&')).join('|')})\\b`, 'i')
   const files = (names.length === 0 ? [] : project.files).filter(
     file =>
-      (SOURCE.test(file) || file.endsWith('.sql')) &&
-      !/trial\.config/.test(file) &&
-      pattern.test(project.text(file) ?? ''),
+      (SOURCE.test(file) || isSqlFile(file)) && !/trial\.config/.test(file) && pattern.test(project.text(file) ?? ''),
   )
   const scripts = Object.entries(readJson(project, posix.join(cwd, 'package.json'))?.['scripts'] ?? {})
   const [script] = scripts.flatMap(([name, text]) => {

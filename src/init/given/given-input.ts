@@ -2,6 +2,8 @@
  * Reads and validates what the user gives to `trial init` on the command line: sample records, sample requests,
  * environment variables and setup commands.
  */
+import { readEnvFile } from '../../formats/env-file.ts'
+import { decodeFile } from '../../base/files/file-text.ts'
 import { LimitError } from '../../base/files/input-limits.ts'
 import { type SampleFile, scanSamples } from '../../formats/samples/read-samples.ts'
 import { credentialWarnings } from '../../service/definition/feeds/samples/sample-secrets.ts'
@@ -11,7 +13,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { RecordPlan } from '../records/record-plan.ts'
 import { mayBeOpenApi, openApiRoutes } from './openapi.ts'
 import { samplePlans } from './sample-plans.ts'
-import { envTextAt, refuseBinary, variablesAt } from '../../service/hosting/env-files.ts'
+import { envBytesAt } from '../../service/hosting/env-files.ts'
 import { credentialsIn, distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
 import { valuesOfCommand } from '../written-values.ts'
 import type { SampleSource } from './related-samples.ts'
@@ -138,11 +140,9 @@ export function givenRoutes(word: string, inProject: InProject, note?: Note): re
 
 /** @throws TrialError('input') */
 export function givenEnvFile(file: string): Readonly<Record<string, string>> {
-  const variables = variablesAt(file)
-  if (variables === undefined)
-    throw new TrialError('input', `cannot read '${file}'`, 'give --env-file a file like .env')
-  refuseBinary(envTextAt(file)!, file)
-  return variables
+  const bytes = envBytesAt(file)
+  if (bytes === undefined) throw new TrialError('input', `cannot read '${file}'`, 'give --env-file a file like .env')
+  return Object.fromEntries(readEnvFile(file, decodeFile(bytes, file)).map(one => [one.name, one.value]))
 }
 
 /**

@@ -2,6 +2,7 @@
  * Learns for `trial init` whether a simulated service needs PostgreSQL, and which migrations create its tables in
  * PostgreSQL or MySQL. It reads the errors of each try (a short run without faults), and proposes other migrations.
  */
+import { isSqlFile } from '../../base/files/file-names.ts'
 import { EXTENSIONS } from '../../service/definition/definition.ts'
 import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal, Run } from '../draft.ts'
 import { extensionsOf } from '../project/find-database.ts'
@@ -182,7 +183,7 @@ export class TablesLearner implements Learner {
 /** Returns the names in a file, in lower case. Strings are split into words, since they may hold SQL. */
 function namesIn(project: Project, file: string): readonly string[] {
   const text = project.text(file) ?? ''
-  if (file.endsWith('.sql')) return definedNamesIn(text)
+  if (isSqlFile(file)) return definedNamesIn(text)
   const words = isSourceFile(file)
     ? new ProgramCode(project, [file]).words
     : tokensOf(text).flatMap(token => (token.is === 'comment' ? [] : token.text))

@@ -3,6 +3,7 @@
  * programs and ORM models. `trial init` tries these candidates in order.
  */
 import { posix } from 'node:path'
+import { isSqlFile } from '../../base/files/file-names.ts'
 import { SYNCHRONIZE } from '../../service/databases/migrations.ts'
 import type { DraftMigration } from '../draft.ts'
 import { isSourceFile, ProgramCode } from '../parsers/code/program-code.ts'
@@ -38,7 +39,7 @@ export function migratesAtStart(project: Project, files: readonly string[]): boo
       return (
         named.has('migrationsFolder') || ['migrationsRun', 'synchronize'].some(key => named.get(key)?.text === 'true')
       )
-    if (is === 'string') return createsTable(text) || (text.endsWith('.sql') && SOURCE.test(one.source.path))
+    if (is === 'string') return createsTable(text) || (isSqlFile(text) && SOURCE.test(one.source.path))
     // Sequelize's `sync()` takes no path, unlike the `sync` functions of file libraries.
     if (text === 'sync')
       return (
@@ -228,11 +229,11 @@ const NOT_MIGRATION =
 const DOWN = /(?:^|[._/-])down\.sql$/i
 
 export function sqlFolders(project: Project): readonly FoundMigrations[] {
-  const sql = project.files.filter(file => file.endsWith('.sql') && !DOWN.test(file))
+  const sql = project.files.filter(file => isSqlFile(file) && !DOWN.test(file))
   const folders = new Map<string, string[]>()
   for (const file of sql.filter(one => !NOT_MIGRATION.test(one))) {
     // Some tools have a subfolder for each migration, as in `prisma/migrations/20260101_first/migration.sql`.
-    const folder = /^(.*)\/[^/]+\/(?:migration|up)\.sql$/.exec(file)?.[1] ?? posix.dirname(file)
+    const folder = /^(.*)\/[^/]+\/(?:migration|up)\.sql$/i.exec(file)?.[1] ?? posix.dirname(file)
     folders.set(folder, [...(folders.get(folder) ?? []), file])
   }
   const creates = (file: string): boolean => createsTable(project.text(file) ?? '')

@@ -3,6 +3,7 @@
  * creates the tables of each database.
  */
 import { posix } from 'node:path'
+import { isSqlFile } from '../../base/files/file-names.ts'
 import { DATABASE_NAMES, DATABASES } from '../../config/databases.ts'
 import type { Database } from '../command/setting-values.ts'
 import { type Property, resolved } from '../command/settings.ts'
@@ -107,7 +108,7 @@ function scriptsOf({ mounts }: Container, { found: { project } }: Member): reado
     return own.map(file => ({ file, inContainer: target + file.slice(path.length) }))
   })
   return files
-    .filter(({ inContainer }) => inContainer.endsWith('.sql'))
+    .filter(({ inContainer }) => isSqlFile(inContainer))
     .sort((a, b) => Number(a.inContainer > b.inContainer) - Number(a.inContainer < b.inContainer))
     .map(({ file }) => file)
 }

@@ -2,7 +2,7 @@
 import { basename } from 'node:path'
 
 /** Matches Flyway's versioned migrations, such as `V1.2__name.sql` or `V1_2__name.sql`. */
-const VERSIONED = /^V(\d+(?:[._]\d+)*)(?:__|\.sql$)/
+const VERSIONED = /^V(\d+(?:[._]\d+)*)(?:__|\.[sS][qQ][lL]$)/
 const REPEATABLE = /^R__/
 /** These match Flyway's undo migrations, and its baselines, which replace all versions up to their own. */
 const UNDO = /^U\d+(?:[._]\d+)*__/

@@ -4,9 +4,10 @@
  */
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { join, relative, resolve } from 'node:path'
+import { basename, join, relative, resolve } from 'node:path'
+import { isHidden, isSqlFile } from '../../base/files/file-names.ts'
 import { readWithin } from '../../base/files/read-file.ts'
-import { decodeLeniently } from '../../base/files/file-text.ts'
+import { decodeFile } from '../../base/files/file-text.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { MigrationCommand, PostgresDefinition } from '../definition/definition.ts'
@@ -74,13 +75,13 @@ function commandOf({ entry, args = [] }: MigrationCommand, folder: string, cwd: 
 function migrationsAt(folder: string, path: string): Migration[] {
   const name = relative(folder, path)
   const schemas = (statSync(path).isDirectory() ? prismaFilesIn(path) : [path]).filter(file => file.endsWith('.prisma'))
-  if (schemas.length > 0)
-    return [{ name, sql: sqlOfPrisma(schemas.map(file => decodeLeniently(readWithin('data-size', file))).join('\n')) }]
+  if (schemas.length > 0) return [{ name, sql: sqlOfPrisma(schemas.map(textOf).join('\n')) }]
   if (!statSync(path).isDirectory())
     return [PROGRAM.test(path) ? { name, program: path } : { name, sql: upwards(path) }]
   const files = inFlywayOrder(sqlFilesIn(path))
   if (files.length > 0) return files.map(file => ({ name: relative(folder, file), sql: upwards(file) }))
-  if (readdirSync(path).some(file => PROGRAM.test(file))) return [{ name, program: RUNNER, args: [path] }]
+  if (readdirSync(path).some(file => PROGRAM.test(file) && !isHidden(file)))
+    return [{ name, program: RUNNER, args: [path] }]
   throw new TrialError(
     'config',
     `there are no files with SQL in ${name}`,
@@ -101,25 +102,25 @@ const FOR_SERVER =
 
 export const withoutServerStatements = (sql: string): string => sql.replace(FOR_SERVER, '')
 
-const upwards = (file: string): string => decodeLeniently(readWithin('data-size', file)).replace(UNDOES, '')
+const AS_TEXT = 'save it as UTF-8, with binary values in hexadecimal; for pg_dump, add --format=plain --encoding=UTF8'
+
+const textOf = (file: string): string => decodeFile(readWithin('data-size', file), file, AS_TEXT)
+
+const upwards = (file: string): string => textOf(file).replace(UNDOES, '')
 
 /** Lists the files that may form a Prisma schema. SQL migrations in the folder take precedence over a schema. */
 const prismaFilesIn = (folder: string): readonly string[] =>
-  sqlFilesIn(folder).length > 0
-    ? []
-    : readdirSync(folder, { recursive: true, encoding: 'utf8' })
-        .sort()
-        .map(file => join(folder, file))
+  sqlFilesIn(folder).length > 0 ? [] : filesIn(folder).sort()
 
-/** Lists the SQL files of a folder and its subfolders in order, without the down migrations. */
-function sqlFilesIn(folder: string): string[] {
-  return readdirSync(folder, { withFileTypes: true })
+/** Lists the SQL files of a folder in order, without the down migrations. */
+const sqlFilesIn = (folder: string): string[] =>
+  filesIn(folder).filter(
+    file => isSqlFile(file) && !/(?:^|[._-])(?:down|undo|rollback|revert)\.sql$/i.test(basename(file)),
+  )
+
+/** Lists the files of a folder and its subfolders in order, without the hidden ones. */
+const filesIn = (folder: string): string[] =>
+  readdirSync(folder, { withFileTypes: true })
+    .filter(({ name }) => !isHidden(name))
     .sort((a, b) => compareNames(a.name, b.name))
-    .flatMap(entry => {
-      const path = join(folder, entry.name)
-      if (entry.isDirectory()) return sqlFilesIn(path)
-      return entry.name.endsWith('.sql') && !/(?:^|[._-])(?:down|undo|rollback|revert)\.sql$/i.test(entry.name)
-        ? [path]
-        : []
-    })
-}
+    .flatMap(entry => (entry.isDirectory() ? filesIn(join(folder, entry.name)) : join(folder, entry.name)))

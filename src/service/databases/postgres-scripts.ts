@@ -77,18 +77,13 @@ export const unknownCommand = (name: string, command: string): TrialError =>
     'use SQL, and list each file in `migrations`',
   )
 
-/** @throws TrialError('config') for a file that is damaged or in another format */
+/** @throws TrialError('config') for a file that is cut off */
 export function readableParts(name: string, text: string): readonly (Statement | MetaCommand)[] {
   const refusal = (what: string, hint: string): TrialError => new TrialError('config', `${name} ${what}`, hint)
-  if (text.includes('\0')) throw refusal('is not a text file', 'make a dump with pg_dump --format=plain')
   const parts = [...splitScript(text)]
   const statements = parts.filter((part): part is Statement => !('command' in part))
   if (statements.some(({ rows }) => rows === null))
     throw refusal('ends within the rows of a COPY', 'they must end with a line that has only \\.')
-  const setsOtherEncoding = ({ tokens }: Statement): boolean =>
-    SETS_ENCODING.test(outlineOf(tokens)) && !/utf-?8/.test(outlineOf(tokens))
-  if (statements.some(({ rows }) => rows?.includes('\ufffd')) && statements.some(setsOtherEncoding))
-    throw refusal('has rows that are not UTF-8', 'make the dump with pg_dump --encoding=UTF8')
   return parts
 }
 

@@ -18,7 +18,7 @@ const IS_MYSQL = DATABASE.startsWith('mysql:')
 const folder = process.argv[2]!
 const load: (name: string) => Foreign = createRequire(join(folder, 'package.json'))
 const files = readdirSync(folder)
-  .filter(name => /(?<!^index|\.d|\.test|\.spec)\.[cm]?[jt]s$/.test(name))
+  .filter(name => !name.startsWith('.') && /(?<!^index|\.d|\.test|\.spec)\.[cm]?[jt]s$/.test(name))
   .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
   .map(name => join(folder, name))
 

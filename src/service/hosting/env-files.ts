@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { LimitError } from '../../base/files/input-limits.ts'
 import { readWithin } from '../../base/files/read-file.ts'
 import { isEnvFile, isExampleFile, isHarmless } from '../../base/secrets/env-file.ts'
-import { decodeLeniently } from '../../base/files/file-text.ts'
+import { decodeFile, decodeLeniently } from '../../base/files/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { assignmentsIn, readEnvFile, readingsOfEnvFile } from '../../formats/env-file.ts'
 import type { VariableLookup } from '../../formats/interpolation.ts'
@@ -92,9 +92,9 @@ export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'env
   const earlier: VariableLookup = name => variables.get(name)
   const files = [envFile].flat().map(file => {
     const path = resolve(folder, file)
-    const text = envTextAt(path)
-    if (text === undefined) throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
-    refuseBinary(text, file)
+    const bytes = envBytesAt(path)
+    if (bytes === undefined) throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
+    const text = decodeFile(bytes, file)
     const own = readingsIn(file, text, earlier)
     const assigned = readEnvFile(file, text, earlier).map(({ name, value }): Pair => [name, value])
     for (const [name, value] of assigned) variables.set(name, value)
@@ -102,12 +102,6 @@ export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'env
     return { path, assigned, readings: own }
   })
   return { variables: Object.fromEntries(variables) as Variables, files }
-}
-
-/** A packed file would set no variables, and UTF-16 without its byte order mark wrong ones. */
-export function refuseBinary(text: string, file: string): void {
-  if (text.includes('\0'))
-    throw new TrialError('config', `the envFile ${file} is not UTF-8 text`, 'unpack it, or save it as UTF-8')
 }
 
 export const variablesOfProgram = (program: Pick<ProgramDefinition, 'envFile'>, folder: string): Variables =>
@@ -137,8 +131,13 @@ export function variablesAt(path: string): Variables | undefined {
 }
 
 export function envTextAt(path: string): string | undefined {
+  const bytes = envBytesAt(path)
+  return bytes && decodeLeniently(bytes)
+}
+
+export function envBytesAt(path: string): Buffer | undefined {
   try {
-    return decodeLeniently(readWithin('file-size', path))
+    return readWithin('file-size', path)
   } catch (error) {
     // Skipping the file would leave its secrets unmasked.
     if (error instanceof LimitError) throw error

@@ -54,6 +54,8 @@ export function listFiles(folder: string, first = ''): readonly string[] {
           (name === 'target' && has('pom.xml')) ||
           (SKIPPED.has(name) && (name === 'node_modules' || !OF_SOURCES.test(inner)))
         if (entry.isDirectory() && path !== first && (!isSkipped || name === '.docker')) folders.push(path)
+        // On a disk of another system, macOS keeps the attributes of a file under its name with this prefix.
+        if (name.startsWith('._')) continue
         if ((entry.isFile() || entry.isSymbolicLink()) && files.length < MAX_FILES) files.push(path)
       }
     }

@@ -201,7 +201,7 @@ describe('an error', () => {
     ],
     ['an unknown broker', { a: broker(1), b: broker(2), t: described('t', ['1,2', '2,3']) }, 't:3'],
     ['no broker', { a: controller(101), p: 'acks=1' }, 'no broker'],
-    ['binary content', { a: Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0) }, 'a:'],
+    ['binary content', { a: Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0) }, "a' is not UTF-8 text"],
     ['other content', { a: 'Dear reader,\nhello' }, 'a:'],
     ['an empty file', { a: '' }, 'a:'],
   ])('names the place of %s', (_, files, ...named) => {

@@ -2,7 +2,7 @@
 import { extname } from 'node:path'
 import { isLargeInteger, parseWithNumbers } from '../../../base/files/exact-json.ts'
 import { readWithin } from '../../../base/files/read-file.ts'
-import { decodeLeniently, parseJsonFile } from '../../../base/files/file-text.ts'
+import { decodeFile, parseJsonFile } from '../../../base/files/file-text.ts'
 
 const STRING_OR_COMMENT = /("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|\/\/.*|\/\*[^]*?\*\//g
 const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|[\w.+-]+|\S/g
@@ -15,7 +15,7 @@ export const withoutComments = (text: string): string =>
 
 /** @throws TrialError('input') for broken JSON */
 export function readSchemaFile(path: string): string {
-  const text = decodeLeniently(readWithin('file-size', path))
+  const text = decodeFile(readWithin('file-size', path), path)
   if (extname(path) === '.proto') return text
   const json = withoutComments(quotedIfName(text))
   parseJsonFile(json, path)

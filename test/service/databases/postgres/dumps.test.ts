@@ -27,13 +27,7 @@ describe('a script for psql', () => {
     expect(readScript('a.sql', script).sql.trim()).toBe('')
   })
 
-  it.each([
-    '\\i other.sql',
-    'COPY t FROM stdin;\n1\n',
-    'COPY t FROM stdin',
-    'PGDMP\0',
-    "SET client_encoding = 'LATIN1';COPY t FROM stdin;\n\ufffd\n\\.",
-  ])('is refused: %j', text => {
+  it.each(['\\i other.sql', 'COPY t FROM stdin;\n1\n', 'COPY t FROM stdin'])('is refused: %j', text => {
     expect(() => readScript('a.sql', text)).toThrow(trialError('config', 'a.sql'))
   })
 })

@@ -46,6 +46,13 @@ describe('migrations', () => {
     expect(readMigrations(folder, tool)).toMatchObject(order.map(sql => ({ sql })))
   })
 
+  it('may end in .SQL, and are not hidden', () => {
+    mkdirSync(join(folder, 'copied/.old'), { recursive: true })
+    for (const name of ['001-bills.sql', '._001-bills.sql', '002-CENTS.SQL', '002-CENTS.DOWN.SQL', '.old/003.sql'])
+      writeFileSync(join(folder, 'copied', name), name)
+    expect(readMigrations(folder, 'copied')).toMatchObject([{ sql: '001-bills.sql' }, { sql: '002-CENTS.SQL' }])
+  })
+
   it('are refused when nothing is there', () => {
     expect(() => readMigrations(folder, 'missing.sql')).toThrow(trialError('config', 'migration', 'missing.sql'))
     expect(() => readMigrations(folder, 'empty')).toThrow(trialError('config', 'SQL', 'empty'))

@@ -5,7 +5,6 @@ import { describe, expect, it } from 'vitest'
 import { openProject, projectOf } from '../../../../../src/init/project/project.ts'
 import { findServices } from '../../../../../src/init/project/survey.ts'
 import { readMigrations } from '../../../../../src/service/databases/migrations.ts'
-import { variablesOfProgram } from '../../../../../src/service/hosting/env-files.ts'
 import { folder, output } from '../programs.ts'
 
 const ENCODINGS: Readonly<Record<string, (text: string) => Buffer>> = {
@@ -40,11 +39,6 @@ describe.each(Object.entries(ENCODINGS))('in %s', (_name, encode) => {
     }
     expect(await output(`require(${JSON.stringify(join(saved(files, encode), 'main.ts'))})`)).toEqual(['Köln'])
   })
-})
-
-it('an `envFile` in UTF-16 without its mark is refused, since its values would be wrong', () => {
-  const root = saved({ 'trial.env': 'CITY=Köln\r\n' }, text => Buffer.from(text, 'utf16le'))
-  expect(() => variablesOfProgram({ envFile: 'trial.env' }, root)).toThrow('the envFile trial.env is not UTF-8 text')
 })
 
 it('`trial init` reads a source with a comment in Windows-1252', () => {
