@@ -1,17 +1,19 @@
 /** A user's project as it was written for the released commit 0e0e61156. Its tokens depend on these workloads. */
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
-import { defineConfig, defineService } from 'kafka-trial'
+import { defineConfig, defineService, type History } from 'kafka-trial'
 
 const feeds = [{ name: 'orders', samples: { file: 'events.jsonl', ids: ['value.eventId', 'value.orderId'] } }]
-const accounts = JSON.parse(readFileSync(new URL('accounts.json', import.meta.url), 'utf8'))
+const accounts: { id: string }[] = JSON.parse(readFileSync(new URL('accounts.json', import.meta.url), 'utf8'))
 const key = process.env['SHOP_KEY'] ?? 'none'
 
-const checkerOf = (anomaly, isWrong) => ({
+type Result = { amount: number; currency: string; isRefused: boolean }
+
+const checkerOf = (anomaly: string, isWrong: (result: Result) => boolean) => ({
   name: 'results',
-  *check(history) {
+  *check(history: History) {
     for (const operation of history)
-      if (operation.type === 'ok' && isWrong(operation.value))
+      if (operation.type === 'ok' && isWrong(operation.value as Result))
         yield { anomaly, title: 'The result is wrong.', operations: [operation] }
   },
 })
