@@ -2,7 +2,7 @@
  * Ends the process when a command is done, or when code of the user has thrown outside of it. Timers and connections
  * that a config file has left open must not keep the process running.
  */
-import { flushOutput, releaseStandardOutput } from '../base/files/standard-output.ts'
+import { flushOutput, releaseStandardOutput } from '../base/files/descriptors.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { isStartedByUser } from '../replay/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'

@@ -4,7 +4,6 @@
  */
 import { closeSync, openSync, readSync, writeSync } from 'node:fs'
 import { Socket } from 'node:net'
-import { writeToStream } from './standard-output.ts'
 
 /** Text or bytes; an iterable of parts when the content may exceed the longest string of Node. */
 export type Content = string | Uint8Array | Iterable<string | Uint8Array>
@@ -84,3 +83,37 @@ export function* partsOf(path: string): Generator<Uint8Array> {
     closeSync(descriptor)
   }
 }
+
+/** The `write` of standard output, while that stream is reserved. */
+let original: NodeJS.WriteStream['write'] | undefined
+
+/**
+ * Keeps standard output for the results of a command, which programs may parse. Whatever users' code prints there goes
+ * to standard error instead. This includes worker threads, whose output passes through the stream of the main thread.
+ * It holds for every reporter, because a config file may print before it has named its reporters.
+ */
+export function reserveStandardOutput(): void {
+  original ??= process.stdout.write
+  process.stdout.write = (...given: unknown[]): boolean => {
+    Reflect.apply(process.stderr.write, process.stderr, given)
+    // Otherwise the writer would wait for a `drain` of the wrong stream.
+    return true
+  }
+}
+
+export function releaseStandardOutput(): void {
+  if (original !== undefined) process.stdout.write = original
+  original = undefined
+}
+
+/** Reaches standard output also while it is reserved. */
+function writeToStream(stream: NodeJS.WriteStream, content: string | Uint8Array, onWritten?: () => void): void {
+  const write = (stream === process.stdout && original) || stream.write
+  Reflect.apply(write, stream, onWritten === undefined ? [content] : [content, onWritten])
+}
+
+/** Waits until the readers of standard output and error have taken everything, however slow they are. */
+export const flushOutput = (): Promise<unknown> =>
+  Promise.all(
+    [process.stdout, process.stderr].map(stream => new Promise<void>(done => writeToStream(stream, '', done))),
+  )

@@ -1,6 +1,6 @@
 /** Worker thread of `trial check`. Receives one request at its start; a shared flag requests it to stop early. */
 import { parentPort, workerData } from 'node:worker_threads'
-import { flushOutput } from '../../base/files/standard-output.ts'
+import { flushOutput } from '../../base/files/descriptors.ts'
 import { checkFile } from './check-file.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
 

@@ -1,7 +1,7 @@
 /** Asks in a terminal for the sample that `trial init` lacks. */
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { releaseStandardOutput, reserveStandardOutput } from '../../base/files/standard-output.ts'
+import { releaseStandardOutput, reserveStandardOutput } from '../../base/files/descriptors.ts'
 import { writeWhole } from '../../base/files/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { firstSamples } from '../../init/given/given-input.ts'
