@@ -38,7 +38,7 @@ it('tells the values apart, names their sources, and has a token that replays wh
   const title = 'FAIL swapped  read got [PARTNER_DOOR],[id~2],[id].'
   expect([code, stdout], stderr).toEqual([1, expect.stringContaining(title)])
   expect(stdout).toMatch(/\n {2}warning Masked: .*\[id\],\s+\[id~2\]\s+from\s+accounts\.json/)
-  const token = /\bt6\w{40,}/.exec(stdout)![0]
+  const token = /\bt7\w{40,}/.exec(stdout)![0]
   const files = filesIn(join(cwd, 'out'))
   const leaks = files.filter(file => dummiesIn(readFileSync(join(cwd, 'out', file))).length > 0)
   expect([...leaks, ...dummiesIn(stdout + stderr + JSON.stringify(decodeToken(token)))]).toEqual([])
