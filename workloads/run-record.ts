@@ -28,6 +28,8 @@ export interface RunRecord {
   readonly exceededLimit: UnknownReason | undefined
   /** The plan as it has run, if it has `checksRecovery` and a fault or a condition from which a service must recover. */
   readonly recoverablePlan: RecoverablePlan | undefined
+  /** As in `RunSettings`. */
+  readonly seeksEntries?: true | undefined
   /** What the user's checks have found while the databases lived. They run only on a drained trial. */
   readonly userCheck?: UserCheckResult
 }

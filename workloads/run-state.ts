@@ -21,6 +21,8 @@ export interface RunSettings {
   readonly testsRecovery?: boolean
   /** The user's check runs at the end, although the run has no checkers. */
   readonly runsUserCheck?: boolean
+  /** The run is checked as it would be if its findings had entries in `expectedFailures`. */
+  readonly seeksEntries?: true
 }
 
 export class RunState<Settings extends RunSettings = RunSettings> {

@@ -257,6 +257,11 @@ export const REASON_CODES = {
     'For `trial check`, check the file, `--checkers`, `--model` and the spelling of `value`. Record a timeout ' +
       'as `info`, "not found" as a successful read of `null`, and an empty list or set as `[]`, not `undefined`.',
   ],
+  'expected-unproven': [
+    'An entry of [`expectedFailures`](ci.md#expected-failures) may hide another bug.',
+    'If it has no `cause` and accepts every trial, fix the bug, or keep its trigger out of the input. If it needs a ' +
+      'fault, find out with `--faults none` why the run without faults has no verdict.',
+  ],
   'check-accepts-damage': [
     'Your `check` passed [damaged copies](properties.md#checks) of a trial.',
     'Correct the keys that it reads, and assert something. If it is narrow on purpose, add `narrowCheck: true`.',

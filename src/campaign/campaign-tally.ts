@@ -15,7 +15,7 @@ import { joinShards } from '../plan/sweep/join-shards.ts'
 import { count } from '../base/text/words.ts'
 import { coded, type UnknownReason } from '../../checkers/verdict.ts'
 import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
-import { expiredLines } from './summary/expected-lines.ts'
+import { expiredLines, whyEntriesHideAll } from './summary/expected-lines.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
@@ -192,6 +192,7 @@ export class CampaignTally {
         coded('fault-not-fired', `no fault fired in any trial of ${name}, so nothing was tested`),
       ),
       ...this.checksThatCannotFail,
+      ...whyEntriesHideAll({ workloads: Object.fromEntries(this.workloads), passes: this.passes }),
       ...(this.wroteNothing
         ? [coded('nothing-checked', 'no write was acknowledged in any trial, so nothing was checked')]
         : []),

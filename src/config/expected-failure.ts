@@ -21,8 +21,15 @@ export interface ExpectedFailure {
   readonly message?: string
   /** The code of the cause, such as `commit-before-work`. Absent: the run shows none. */
   readonly cause?: string
+  /** The call, statement or send that the cause names, such as `GET http://shop/users/*`, unless that is the `sink`. */
+  readonly call?: string
   /** Only without a `cause`: what has happened to the input itself. Absent: anything or nothing. */
   readonly after?: (typeof DISTURBANCES)[number]
+  /**
+   * True: the entry accepts no failure that also occurs without faults. False: it accepts it with and without them.
+   * @default true
+   */
+  readonly needsFault?: boolean
   /** Why the failure is accepted, such as a link to its ticket. */
   readonly reason: string
   /** The last day on which it is accepted, in UTC: `2027-03-31`. */
@@ -34,7 +41,17 @@ export const DISTURBANCES = ['redelivery', 'error', 'crash'] as const
 export type FailureEvidence = Omit<ExpectedFailure, 'reason' | 'expires'>
 
 /** An entry that lacks one of these matches only a finding that lacks it too, so no entry is wider than its failure. */
-const EQUAL_FIELDS = ['anomaly', 'input', 'sink', 'column', 'differsIn', 'checker', 'operation', 'cause'] as const
+const EQUAL_FIELDS = [
+  'anomaly',
+  'input',
+  'sink',
+  'column',
+  'differsIn',
+  'checker',
+  'operation',
+  'cause',
+  'call',
+] as const
 
 /** The findings of these anomalies cannot tell an old bug from a new one. */
 const WITHOUT_ENTRY = new Map([
@@ -58,27 +75,41 @@ export const matches = (entry: FailureEvidence, found: FailureEvidence): boolean
   (entry.message === undefined
     ? found.message === undefined
     : found.message !== undefined && messageShape(found.message).includes(messageShape(entry.message))) &&
-  (entry.after === undefined || entry.after === found.after)
+  (entry.after === undefined || entry.after === found.after) &&
+  (entry.needsFault === false || found.needsFault !== false)
 
 /** @param today as `2027-03-31` */
 export const hasExpired = ({ expires }: ExpectedFailure, today: string): boolean =>
   expires !== undefined && expires < today
 
-const quoted = (text: string): string => (/^[ -&(-[\]-~]*$/.test(text) ? `'${text}'` : JSON.stringify(text))
+export const quoted = (text: string): string => (/^[ -&(-[\]-~]*$/.test(text) ? `'${text}'` : JSON.stringify(text))
 
 /** The entry as source code. Its empty `reason` is refused, so that nobody accepts a failure without giving one. */
 export function entryLine(evidence: FailureEvidence): string {
-  const fields = Object.entries({ ...evidence, reason: '' }).map(([name, value]) => `${name}: ${quoted(value)}`)
+  const fields = Object.entries({ ...evidence, reason: '' }).map(
+    ([name, value]) => `${name}: ${typeof value === 'string' ? quoted(value) : value}`,
+  )
   return `{ ${fields.join(', ')} }`
 }
 
 /** Such as `never-handled (orders, table bills, commit-before-work)`. */
 export function entryName(entry: FailureEvidence): string {
-  const { anomaly, input, sink, column, differsIn, checker, operation, message, cause, after } = entry
+  const { anomaly, input, sink, column, differsIn, checker, operation, message, cause, call, after } = entry
   const copies = differsIn && `copies differ in ${differsIn}`
-  const parts = [input, sink, column, copies, checker, operation, message, cause, after].filter(Boolean)
+  const parts = [input, sink, column, copies, checker, operation, message, cause, call, after].filter(Boolean)
   return parts.length === 0 ? anomaly : `${anomaly} (${parts.join(', ')})`
 }
 
-export const expectsFailures = (definition: { readonly expectedFailures?: readonly unknown[] } | undefined): boolean =>
-  (definition?.expectedFailures?.length ?? 0) > 0
+interface Expecting {
+  readonly expectedFailures?: readonly unknown[]
+  /** The run looks for the entries that the definition lacks, so any of its findings may be expected. */
+  readonly seeksEntries?: true | undefined
+}
+
+/** A check then lists all its findings, and goes on after the first, because an expected one must hide no other. */
+export const expectsFailures = (definition: Expecting | undefined): boolean =>
+  definition?.seeksEntries === true || (definition?.expectedFailures?.length ?? 0) > 0
+
+/** The definition with which a run is checked. */
+export const expectingAsIn = <Definition extends Expecting>(run: Expecting, definition: Definition): Definition =>
+  run.seeksEntries ? { ...definition, seeksEntries: true } : definition

@@ -31,6 +31,7 @@ export function recordRun(trial: RunningTrial, cluster: CheckedCluster | undefin
     cluster: cluster?.context ?? { guarantees, drained: false, logStart: {} },
     clocks: simulation.clockRanges,
     exceededLimit: runState.exceededLimit,
+    ...(runState.given.seeksEntries && { seeksEntries: true }),
     recoverablePlan: mustRecover ? { operations, topics, rootKey, obstacle: recoveryObstacle(trial) } : undefined,
   }
   return workload.kind === 'built-in' ? ended : workload.record(ended, runState)

@@ -11,7 +11,7 @@ import type { ScriptRecord } from './user-record.ts'
 import type { SuiteReferences } from './suite-references.ts'
 import { checkCrashes } from './operations/crashes.ts'
 import { recordedStats } from './scripts/run-checkers.ts'
-import { expectsFailures } from '../../src/config/expected-failure.ts'
+import { expectingAsIn, expectsFailures } from '../../src/config/expected-failure.ts'
 
 /** @param folder the folder from which findings name the user's files */
 export function scriptVerdict(
@@ -24,7 +24,7 @@ export function scriptVerdict(
   const recovery = recoveryVerdict(trial, references)
   const notes = [trial.unusedFactor ?? [], crashes.notes, recovery.notes].flat()
   const ofClients = { findings: [...crashes.findings, ...recovery.findings], incomplete: recovery.incomplete }
-  const result = userResult(definition, trial, ofClients)
+  const result = userResult(expectingAsIn(record, definition), trial, ofClients)
   return { ...result, ...recordedStats(trial), ...(notes.length > 0 && { notes }) }
 }
 

@@ -1,5 +1,5 @@
 /** Derives the cause of a property suite's failure from the shape of its chain, and tests it before it is reported. */
-import { type Cause, type CauseCode, causeOf } from '../../../checkers/catalogue/mistakes.ts'
+import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../../src/base/text/words.ts'
 import type { FindingQuestion } from '../../chain/chain.ts'
 import { effectsOf, isRequest } from '../../chain/effects.ts'
@@ -57,18 +57,18 @@ export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
  * Returns the chosen causes that the run shows, if together they explain the finding, and otherwise none.
  * @param excused the indices of earlier operations whose results do not count
  */
-export function causesAmong(isChosen: (code: CauseCode) => boolean, run: Run, excused: readonly number[]): CauseCode[] {
+export function causesAmong(isChosen: (cause: Cause) => boolean, run: Run, excused: readonly number[]): Cause[] {
   const question = run.finding.historyChecker?.isBuiltIn === true ? suiteQuestion(run) : undefined
   if (question === undefined || question.isStall) return []
   const earlier = question.trails
     .filter(trail => excused.some(index => isAt(operationOf(trail), index)))
     .map(trail => ({ kind: 'unknown-outcome', trail }) as const)
-  const shown = SHAPES.flatMap(shape => shape(question, run)).filter(one => !one.isAside && isChosen(one.cause.code))
+  const shown = SHAPES.flatMap(shape => shape(question, run)).filter(one => !one.isAside && isChosen(one.cause))
   const isExplained =
     shown.length > 0 &&
     isGoneAfter(earlier, question, run) === false &&
     isGoneAfter([...earlier, ...shown.flatMap(({ corrections }) => corrections)], question, run) === true
-  return isExplained ? [...new Set(shown.map(({ cause }) => cause.code))] : []
+  return isExplained ? shown.map(({ cause }) => cause) : []
 }
 
 function testedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {

@@ -76,6 +76,10 @@ export const sinkOf = (data: Statement): string =>
 export const sinksOf = (data: Statement): string[] =>
   sqlAccessOf(data)?.writes.map(table => sinkName('table', table)) ?? [sinkOf(data)]
 
+/** Returns the tables that an SQL statement reads. */
+export const sinksReadBy = (data: Statement): string[] =>
+  sqlAccessOf(data)?.reads.map(table => sinkName('table', table)) ?? []
+
 export function readsFrom(data: Statement, sink: string): boolean {
   const tables = sqlAccessOf(data)?.reads
   if (tables !== undefined) return tables.some(table => isSameSink(sinkName('table', table), sink))

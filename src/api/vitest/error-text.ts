@@ -14,7 +14,8 @@ import { statsLines } from '../../history/operation-stats.ts'
 import { seedOfUnknown } from '../../campaign/print-unknown.ts'
 import { keepLine } from './keep-line.ts'
 import type { TestOutput } from './test-output.ts'
-import { expiredLines, proposedLines } from '../../campaign/summary/expected-lines.ts'
+import { expiredLines } from '../../campaign/summary/expected-lines.ts'
+import { proposedLines } from '../../campaign/summary/proposed-entries.ts'
 
 const MAX_OTHERS = 10
 

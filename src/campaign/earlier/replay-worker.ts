@@ -8,12 +8,13 @@ import type { TracedRun } from '../../replay/failure-report.ts'
 import { replayPin } from '../../replay/replay-pin.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import { reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
-import { entriesOf, textsOf, withoutReport } from '../../replay/run-store/report-failure.ts'
+import { textsOf, withoutReport } from '../../replay/run-store/report-failure.ts'
 import { prepareReport } from '../../replay/run-store/write-artifacts.ts'
 import { setStartedAs } from '../../replay/shell-command.ts'
 import { reportFileUses, WATCHED_THREADS } from '../subjects/simulation/executors/file-uses.ts'
 import { summaryOf } from '../subjects/trial-summary.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
+import { marksOfNeededEntries } from '../../trial/expected/needed-entries.ts'
 import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
 import { type FailedTrial, unshrunk } from '../../trial/shrink-failure.ts'
 import type { ReplayJob, ReplaySummary } from './replay-thread.ts'
@@ -51,11 +52,12 @@ async function replayStored(job: ReplayJob): Promise<ReplaySummary> {
   const reported = {
     ...withoutReport(failure, workload, run.home),
     ...report(run, job),
-    ...(await entriesOf(run, workload)),
     ...(causes && { causes }),
     token: run.token ?? null,
   }
-  return { ...summary, failure, reported, cause: finding.anomaly === stored.anomaly ? stored.cause : causes?.[0]?.code }
+  const cause = finding.anomaly === stored.anomaly ? stored.cause : causes?.[0]?.code
+  const marks = { ...summary.marks, ...(await marksOfNeededEntries(workload, [plan])) }
+  return { ...summary, marks, failure, reported, cause }
 }
 
 function report(run: TracedRun, { out, writesReports, keepsTraces }: ReplayJob): ReturnType<typeof textsOf> {

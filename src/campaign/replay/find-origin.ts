@@ -75,6 +75,7 @@ async function originAt(
     isInterrupted: () => found !== undefined,
     onFailure: async () => false,
     onExecution() {},
+    needsNoEntries: true,
   })
   const { baseSeed, index } = place
   const { mistake, reasonCode, reason } = await runTrial({

@@ -24,8 +24,9 @@ import { campaignWarnings, warningLines } from '../campaign-warnings.ts'
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/runtime/code-counts.ts'
 import { defectLines, printWorkloads, resultOf } from './workload-table.ts'
 import { statsLines } from '../../history/operation-stats.ts'
-import { expectedLines, proposedLines } from './expected-lines.ts'
-import { isExpectedMark } from '../../trial/expected/expected-marks.ts'
+import { expectedLines } from './expected-lines.ts'
+import { proposedLines } from './proposed-entries.ts'
+import { isEntryMark } from '../../trial/expected/expected-marks.ts'
 import { assumedTexts } from '../../../checkers/assumptions.ts'
 
 export interface SummaryOptions extends PassOptions {
@@ -111,7 +112,7 @@ export const noteLines = (outcome: CampaignOutcome): readonly string[] => [
  */
 export function reachedMarks(marks: MarkCounts): [mark: string, count: number][] {
   const core = coreMarksOf(isOfZooKeeper(marks) ? 'zookeeper' : 'kraft')
-  const further = Object.keys(marks).filter(mark => !core.includes(mark) && !isFaultMark(mark) && !isExpectedMark(mark))
+  const further = Object.keys(marks).filter(mark => !core.includes(mark) && !isFaultMark(mark) && !isEntryMark(mark))
   return [...core, ...further.sort()].map(mark => [mark, marks[mark] ?? 0])
 }
 

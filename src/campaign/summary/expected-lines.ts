@@ -1,6 +1,7 @@
 /** Tells which entries of `expectedFailures` a campaign has met, which it has not, and which have expired. */
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 import { count } from '../../base/text/words.ts'
-import { entryName, hasExpired, whyNoEntry } from '../../config/expected-failure.ts'
+import { entryName, hasExpired } from '../../config/expected-failure.ts'
 import { entriesIn, today } from '../../trial/expected/expected-marks.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
 import { DEFAULT_TRIALS } from '../subjects/simulation/campaign-length.ts'
@@ -45,19 +46,18 @@ export function unmetLines(outcome: CampaignOutcome): readonly string[] {
   )
 }
 
-/** The entries for the failures of the campaign, to be pasted into the definitions, or why a failure has none. */
-export const proposedLines = ({ workloads, failures }: CampaignOutcome): readonly string[] =>
-  Object.keys(workloads).flatMap(name => {
-    const own = failures.filter(({ workload, entries }) => workload === name && entries !== undefined)
-    const lines = new Set(own.flatMap(({ entries }) => entries!))
-    const refusals = new Set(own.flatMap(({ anomaly }) => whyNoEntry(anomaly) ?? []))
-    const heading = `to accept this for now, add to \`expectedFailures\` of ${name}, with your reason (further failures may then show):`
-    const hasUntoldCause = own.some(({ entries, causes = [] }) =>
-      entries!.some(line => line.includes(" cause: '") && !causes.some(({ code }) => line.includes(`'${code}'`))),
-    )
-    return [
-      ...[...refusals].map(why => `in \`expectedFailures\` of ${name}, ${why}`),
-      ...(lines.size === 0 ? [] : [heading, ...[...lines].map(line => `  ${line},`)]),
-      ...(hasUntoldCause ? ['  // `cause` only helps to recognize this failure, and need not be the mistake'] : []),
-    ]
+/**
+ * An entry without a cause accepts every bug with the same anomaly. If it meets all trials, the check may be switched
+ * off, and no trial shows that it is not.
+ */
+export const whyEntriesHideAll = ({ workloads, passes = [] }: Workloads & Pick<CampaignOutcome, 'passes'>) =>
+  Object.entries(workloads).flatMap(([name, { trials, valid, known, invalid, marks }]): UnknownReason[] => {
+    const entry = entriesIn(marks).find(({ times, cause }) => times > 0 && cause === undefined)
+    // The whole sweep of real processes counts as one trial.
+    const sweep = trials > 1 ? undefined : passes.find(({ workload }) => workload === name)
+    const tried = sweep?.tried.filter(({ faults, isInjected }) => faults > 0 && isInjected) ?? []
+    const hasValid = valid + known > 0 || tried.some(({ verdict, isExpected }) => verdict === 'valid' && !isExpected)
+    if (entry === undefined || hasValid || invalid > 0 || Math.max(trials, tried.length) < 2) return []
+    const why = `no trial of ${name} was valid, and the entry ${entryName(entry)} has no cause, so it may hide any bug`
+    return [coded('expected-unproven', `${why} with that anomaly`)]
   })

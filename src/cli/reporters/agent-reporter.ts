@@ -12,7 +12,8 @@ import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { lossLines } from '../../campaign/summary/allowed-lines.ts'
 import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
-import { expectedLines, proposedLines } from '../../campaign/summary/expected-lines.ts'
+import { expectedLines } from '../../campaign/summary/expected-lines.ts'
+import { proposedLines } from '../../campaign/summary/proposed-entries.ts'
 
 export const AGENT = textReporter('agent', agentOf, { isData: false })
 

@@ -11,6 +11,8 @@ import { listingFilesOnce, writesThatNeverRan } from '../../base/runtime/code-co
 import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 import { storedKnown } from '../../stored/stored-known.ts'
 import { expectedFailuresOf } from '../../campaign/summary/expected-lines.ts'
+import { proposedEntries } from '../../campaign/summary/proposed-entries.ts'
+import { entryLine } from '../../config/expected-failure.ts'
 import { assumptionText } from '../../../checkers/assumptions.ts'
 
 export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
@@ -29,7 +31,7 @@ export function campaignJson(outcome: CampaignOutcome): object {
     expected: totals.expected,
     virtualSeconds: totals.virtualUs / 1e6,
     wallSeconds,
-    failures: failures.map(failureJson),
+    failures: failures.map(failure => ({ ...failureJson(failure), entries: entriesOf(outcome, failure) })),
     clusterBugs: outcome.clusterBugs.map(failureJson),
     undecided: unknownTrials.map(({ seed, workload, reason, reasonCode, command, origin, token, report }) => ({
       seed,
@@ -73,6 +75,12 @@ export function campaignJson(outcome: CampaignOutcome): object {
   }
 }
 
+/** A trial may need entries for further failures, so these are all entries that the workload needs. */
+function entriesOf({ workloads }: CampaignOutcome, { workload }: DistinctFailure): readonly string[] | undefined {
+  const entries = proposedEntries(workloads[workload]?.marks ?? {}).map(entryLine)
+  return entries.length === 0 ? undefined : entries
+}
+
 function failureJson(failure: DistinctFailure): object {
   const { token, anomaly, digest, workload, seed, title, report, others, unlisted, isClusterBug, clusterNote } = failure
   const { program, causes, accept, needs, repetition, command, seedCommand } = failure
@@ -92,7 +100,6 @@ function failureJson(failure: DistinctFailure): object {
     program,
     causes,
     accept,
-    entries: failure.entries,
     needs,
     when: failure.when,
     wrongClocks: failure.wrongClocks,

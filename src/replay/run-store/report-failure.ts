@@ -16,15 +16,13 @@ import type { NeededClocks } from '../../config/wrong-clocks.ts'
 import { needsOf } from '../../plan/needs.ts'
 import { explainMasks } from '../../service/hosting/secrets/explain-masks.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
-import { type ReportRequest, type TracedRun, traceRun } from '../failure-report.ts'
+import { type ReportRequest, traceRun } from '../failure-report.ts'
 import { findRegressionPoint } from '../regression-point.ts'
 import { homeOf, reproduceLines, seedWithOptions } from '../reproduce-lines.ts'
 import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
 import { hasUserCode } from '../../config/workload-kind.ts'
-import { entryLine, whyNoEntry } from '../../config/expected-failure.ts'
-import { evidenceOfFailures } from '../../trial/expected/expect-failures.ts'
 import { withSafeFix } from '../../../checkers/catalogue/repeating-fixes.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
@@ -69,8 +67,6 @@ export interface ReportedFailure {
   readonly labelled?: Required<Pick<ReportedFailure, 'story' | 'why' | 'faults' | 'causes'>>
   /** The entry of `sinks` that would accept the failure. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
-  /** The entries of `expectedFailures` for the failures of this run, as source code. Empty: none can accept them. */
-  readonly entries?: readonly string[]
   /** Absent: shrinking has not tested the settings. */
   readonly needs?: Needs
   readonly when?: FailureConditions
@@ -127,7 +123,6 @@ export async function reportFailure(
     failure: {
       ...summaryOf(failure),
       ...textsOf(model, report),
-      ...(await entriesOf(traced, workload)),
       ...(model.verdict.program && { program: model.verdict.program.name }),
       ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
     },
@@ -159,13 +154,6 @@ export function textsOf(model: ReportModel, report: string | null) {
       labelled: { story: whatHappened.map(withLine), why: whyImpossible, faults: whichFaults, causes },
     }),
   }
-}
-
-export async function entriesOf(run: TracedRun, workload: Workload): Promise<Pick<ReportedFailure, 'entries'>> {
-  // A mistake in the search for causes must not cost the user the report, whose warning tells of it.
-  const evidence = await evidenceOfFailures(run, workload).catch(() => [])
-  const acceptable = evidence.filter(({ anomaly }) => whyNoEntry(anomaly) === undefined)
-  return evidence.length === 0 ? {} : { entries: [...new Set(acceptable.map(entryLine))] }
 }
 
 /** Runs the plan once more with the trace on. Hosts have the user's labels. */

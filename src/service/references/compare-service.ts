@@ -11,6 +11,7 @@ import { lostDeadLetters } from '../verdict/ids/lost-dead-letters.ts'
 import { earlyStalls } from '../verdict/progress/early-stalls.ts'
 import { rejectsLarge } from '../verdict/exemptions/large-records.ts'
 import { compareRun } from '../verdict/compare-run.ts'
+import { expectingAsIn } from '../../config/expected-failure.ts'
 import { checkServiceRecovery } from './check-recovery.ts'
 import { compareContinuedTrial } from './continued-trial.ts'
 
@@ -27,7 +28,7 @@ export async function compareService(
   stateCheck?: StateCheck,
 ): Promise<ServiceReferences> {
   if (!trial.isDrained || trial.traffic === undefined) return WITHOUT_REFERENCES
-  const { definition } = service
+  const definition = expectingAsIn(trial, service.definition)
   const { runs, references } = sources
   const observed = observeRun(definition, trial)
   const serialRuns = references.of(observed, runs)
@@ -39,7 +40,12 @@ export async function compareService(
     comparison: await compareRun(definition, observed, serialRuns, stateCheck),
   }
   const compared = { trial, observed, comparison: shown.comparison }
-  const { continuation, ...recovery } = await checkServiceRecovery(service, compared, runs, references)
+  const { continuation, ...recovery } = await checkServiceRecovery(
+    { ...service, definition },
+    compared,
+    runs,
+    references,
+  )
   const mayContinue = continuation !== undefined && recovery.findings.length === 0
   return {
     ...shown,

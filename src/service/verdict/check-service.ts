@@ -5,7 +5,7 @@ import type { ServiceRecord } from '../record/service-record.ts'
 import type { ServiceReferences } from './service-references.ts'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { coded, unknownResult, untrusted } from '../../../checkers/verdict.ts'
-
+import { expectingAsIn } from '../../config/expected-failure.ts'
 import { KnownWrites } from '../hosting/coverage/known-writes.ts'
 import { denialNotes } from './observation/notes.ts'
 import { serviceVerdict } from './service-verdict.ts'
@@ -29,7 +29,7 @@ export function checkService(
   const checked = { ...run, cluster: trial.cluster, ...(userCheck && { userCheck }) }
   const code = new KnownWrites(references.callsInCode).countsOf(trial.coverage.files, folder)
   const result = {
-    ...serviceVerdict(definition, checked, { ...references, comparison }),
+    ...serviceVerdict(expectingAsIn(trial, definition), checked, { ...references, comparison }),
     ...(code && { code }),
     ...sentWrites(definition, trial.writePoints),
   }

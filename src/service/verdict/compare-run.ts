@@ -104,8 +104,8 @@ interface ComparedTrial {
   readonly sinks: Sinks
 }
 
-const mayPassWith = (anomaly: string, { allowed, expectedFailures = [] }: ResolvedService): boolean =>
-  allowed.includes(anomaly) || expectedFailures.some(entry => entry.anomaly === anomaly)
+const mayPassWith = (anomaly: string, definition: ResolvedService): boolean =>
+  definition.allowed.includes(anomaly) || expectsFailures(definition)
 
 function referencesFor(compared: ComparedTrial, baselineRun: RunObservation, exemptions: IdExemptions) {
   const { definition, trial, runs, baseline, sinks } = compared

@@ -15,7 +15,7 @@ import { appliedConditions } from './accounting/applied-conditions.ts'
 import { checkCrashes } from '../../../workloads/user/operations/crashes.ts'
 import { recordedStats } from '../../../workloads/user/scripts/run-checkers.ts'
 import type { OperationsReferences } from './service-references.ts'
-import { expectsFailures } from '../../config/expected-failure.ts'
+import { expectingAsIn, expectsFailures } from '../../config/expected-failure.ts'
 import { mergeAssumptions } from '../../../checkers/assumptions.ts'
 
 const rereadsIn = (definition: ResolvedService, trial: ServiceRecord, usuallyCommits: boolean) =>
@@ -100,7 +100,7 @@ function checkOperations(
       findings,
       requires,
       allowed,
-      keepsAll: expectsFailures(definition),
+      keepsAll: expectsFailures(expectingAsIn(trial, definition)),
       written: traffic.writtenTopics,
       attribute: (finding, found) =>
         ofUser.includes(found) ? ofOwnCheck(finding, found) : attributeRefusals(finding, traffic),

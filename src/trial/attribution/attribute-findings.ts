@@ -53,11 +53,20 @@ interface FixedRun extends ObservedRun {
 /** No more known issues than this may cause a finding together. */
 const MAX_FIXES = 2
 
+/** As `runWithKnownIssues`, and takes out the expected failures. */
+export async function runAttributed(
+  plan: Plan,
+  workload: Workload,
+  options: AttributedRunOptions,
+): Promise<TrialResult> {
+  return withExpectedFailures(plan, workload, await runWithKnownIssues(plan, workload, options), options)
+}
+
 /**
- * Runs a plan and marks bad findings that a known issue explains as `known`, and takes out the expected failures.
+ * Runs a plan and marks bad findings that a known issue explains as `known`.
  * Trace and observers get only the run of the original plan, not the runs with fixes.
  */
-export async function runAttributed(
+export function runWithKnownIssues(
   plan: Plan,
   workload: Workload,
   options: AttributedRunOptions,
@@ -65,10 +74,9 @@ export async function runAttributed(
   const { trace: _trace, observers: _observers, ...withoutObservers } = options
   const withoutExpected = (ran: Plan, result: TrialResult) => withExpectedFailures(ran, workload, result, options)
   // Secrets are masked last, so that they cannot change what a finding is attributed to.
-  const result = await runMasked(plan, workload, options, async given =>
+  return runMasked(plan, workload, options, async given =>
     attributeRun(await runObserved(plan, workload, { ...given, withoutExpected }), workload, withoutObservers),
   )
-  return withoutExpected(plan, result)
 }
 
 /** Marks the findings of a run that has ended. `seen`: what a MechanismRecorder saw in it. */

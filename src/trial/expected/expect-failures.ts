@@ -1,32 +1,22 @@
 /**
- * Takes the findings that a definition's `expectedFailures` names out of the result of a run. Each finding is matched by
- * its own evidence, for which the plan runs again with a trace.
- *
- * For example, an entry names `never-handled` in `orders` with the cause `commit-before-work`, and a run loses two records.
- * 1. The offset of record 7 was committed, and its process was killed before the write. That finding is expected.
- * 2. The write of record 9 failed, and its offset was committed afterwards. That finding fails the trial.
+ * Takes the findings that a definition's `expectedFailures` names out of the result of a run. The plan runs again with
+ * a trace, which shows their causes, and once more without its faults. An anomaly that is left in that run needs no
+ * fault, so an entry for one that does cannot accept it.
  */
-import type { Finding } from '../../../checkers/contract.ts'
 import { coded, unknownResult, withTrialVerdict } from '../../../checkers/verdict.ts'
-import { causesAmong } from '../../../reports/causes/suites/chain-causes.ts'
-import { impossibleOperation } from '../../../reports/history/cycle-story.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { inVariant } from '../../../workloads/in-variant.ts'
 import { asUserWorkload } from '../../../workloads/kinds.ts'
 import { backendOf } from '../../backend/backend.ts'
-import { type ExpectedFailure, type FailureEvidence, hasExpired, matches } from '../../config/expected-failure.ts'
+import { type ExpectedFailure, hasExpired } from '../../config/expected-failure.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
-import { withControls } from '../explain/cause-controls.ts'
-import { runOfFinding, type SeenRun } from '../explain/explain-finding.ts'
+import { controlSettings } from '../explain/cause-controls.ts'
 import { type RunWithTrace, seenRuns } from '../explain/seen-run.ts'
 import { type RunOptions, runTrial } from '../run-plan.ts'
-import type { ExpectedFinding, TrialResult } from '../trial-result.ts'
+import { type TrialResult, whyUnknown } from '../trial-result.ts'
 import { expectedMarks, today } from './expected-marks.ts'
-import { evidenceIn, statedEvidence } from './failure-evidence.ts'
-import { findingsWithout, subjectOf } from './hidden-findings.ts'
-
-const isFailure = ({ status, isClusterBug }: Finding): boolean => status === 'bad' && isClusterBug !== true
+import { type Expectations, isFailure, matchFindings } from './match-findings.ts'
+import { faultFreePlan } from './without-faults.ts'
 
 export async function withExpectedFailures(
   plan: Plan,
@@ -35,109 +25,85 @@ export async function withExpectedFailures(
   options: RunOptions = {},
 ): Promise<TrialResult> {
   const all = asUserWorkload(workload)?.expectedFailures ?? []
-  if (all.length === 0) return result
-  const entries = all.filter(entry => !hasExpired(entry, today()))
-  const mayMatch = result.findings.some(one => isFailure(one) && entries.some(({ anomaly }) => anomaly === one.anomaly))
-  // The checks of a run that was not drained have not run, so nothing shows that it has no other failure.
-  const observed = mayMatch && result.drained ? await traceAgain(plan, workload, result, options) : undefined
-  const sorted = observed ? await sortFindings(observed, workload, entries) : result
+  if (all.length === 0 && options.addedEntries === undefined) return result
+  const entries = [...entriesInForce(workload), ...(options.addedEntries ?? [])]
+  const mayAccept = (anomaly: string): boolean => entries.some(one => one.anomaly === anomaly)
+  const sorted = await withoutExpected({ plan, result }, workload, { entries, mayAccept }, options)
   const met = sorted.expected?.flatMap(one => one.entries) ?? []
   return { ...sorted, marks: { ...sorted.marks, ...expectedMarks(all, met) } }
 }
 
-/** @returns undefined if the run cannot be repeated, so that no trace shows its causes */
-async function traceAgain(plan: Plan, workload: Workload, result: TrialResult, options: RunOptions) {
-  const { backend, checkers } = options
-  if (!backendOf(plan, options).isDeterministic) return undefined
-  let observed: RunWithTrace = { plan, result, trace: new ColumnarTrace() }
-  const { digests } = await runTrial(plan, workload, {
-    trace: observed.trace,
-    backend,
-    ...(checkers && { checkers }),
-    onWrites: writes => void (observed = { ...observed, writes }),
-    onContinued: continued => void (observed = { ...observed, continued }),
-  })
-  return digests.events === result.digests.events ? observed : undefined
-}
+export const entriesInForce = (workload: Workload): readonly ExpectedFailure[] =>
+  asUserWorkload(workload)?.expectedFailures.filter(entry => !hasExpired(entry, today())) ?? []
 
-async function sortFindings(observed: RunWithTrace, workload: Workload, entries: readonly ExpectedFailure[]) {
-  const { plan, result } = observed
-  const varied = inVariant(workload, plan.variant)
-  const { userCode } = asUserWorkload(varied)!
-  const seenFor = seenRuns(observed, workload)
-  const findings = [...result.findings]
-  const expected: ExpectedFinding[] = []
-  const excused: number[] = []
-  const rechecked = new Set<string>()
-  const results = [...result.results]
-  // This loop also gets the findings that it appends.
-  for (const finding of findings) {
-    if (!isFailure(finding) || isCut(finding, result) || !entries.some(one => one.anomaly === finding.anomaly)) continue
-    const met = await withControls({ plan, result }, workload, control =>
-      entriesFor(finding, seenFor(finding, control), varied, { entries, excused }),
-    )
-    if (met === undefined) continue
-    expected.push({ finding, entries: met })
-    const { historyChecker } = finding
-    if (historyChecker?.isBuiltIn !== true) continue
-    const operation = impossibleOperation(finding)
-    if (operation !== undefined) excused.push(operation)
-    else if (rechecked.has(historyChecker.name)) continue
-    rechecked.add(historyChecker.name)
-    const left = findingsWithout(excused, finding, result, userCode)
-    const known = new Set(findings.map(subjectOf))
-    if (left !== undefined) findings.push(...left.filter(one => !known.has(subjectOf(one))))
-    else results.push(unknownResult(finding.checker, whyUndecided(historyChecker.name)))
-  }
-  if (expected.length === 0) return result
-  const others = findings.filter(one => !expected.some(({ finding }) => finding === one))
-  const badFirst = others.toSorted((a, b) => Number(b.status === 'bad') - Number(a.status === 'bad'))
-  return withTrialVerdict({ ...result, results, findings: badFirst, expected })
-}
+type EndedRun = Pick<RunWithTrace, 'plan' | 'result'> | RunWithTrace
 
-const whyUndecided = (checker: string) =>
-  coded('nothing-checked', `checker '${checker}' could not decide on the operations beside an expected failure`)
-
-/** Whether its checker has counted more findings of this anomaly than it lists. Those have no evidence to match. */
-const isCut = ({ checker, anomaly }: Finding, { results }: TrialResult): boolean =>
-  results.some(
-    one =>
-      one.checker === checker &&
-      (one.bad?.[anomaly] ?? 0) > one.findings.filter(other => other.anomaly === anomaly).length,
-  )
-
-interface Expectations {
-  readonly entries: readonly ExpectedFailure[]
-  /** The operations of a suite that have failed as expected so far. */
-  readonly excused: readonly number[]
-}
-
-/** @returns undefined unless entries match all the evidence of the finding */
-function entriesFor(finding: Finding, seen: SeenRun, workload: Workload, { entries, excused }: Expectations) {
-  const matching = (evidence: readonly FailureEvidence[]): readonly ExpectedFailure[] | undefined => {
-    const met = evidence.map(one => entries.filter(entry => matches(entry, one)))
-    return met.every(({ length }) => length > 0) ? met.flat() : undefined
-  }
-  // One wrong result of a suite may follow from several expected causes, none of which explains it alone.
-  const stated = statedEvidence(finding, seen.history)
-  const withCause = (cause: string) => matching(stated.map(one => ({ ...one, cause })))
-  const run = { ...runOfFinding(finding, seen), recheck: asUserWorkload(workload)!.userCode.recheck }
-  const causes = causesAmong(code => withCause(code) !== undefined, run, excused)
-  return causes.length > 0 ? causes.flatMap(code => withCause(code)!) : matching(evidenceIn(finding, seen, workload))
-}
-
-/** The evidence of the failures of a traced run, from which their entries are printed. */
-export async function evidenceOfFailures(
-  observed: RunWithTrace,
+/** @param isFaultFree the run is known to have had no fault */
+export async function withoutExpected(
+  run: EndedRun,
   workload: Workload,
-): Promise<readonly FailureEvidence[]> {
-  const { plan, result } = observed
-  if (asUserWorkload(workload) === undefined || !result.drained) return []
-  const seenFor = seenRuns(observed, workload)
-  const varied = inVariant(workload, plan.variant)
-  // Once the definition has an entry, its own checks list all their findings.
-  const failures = result.findings.filter(one => isFailure(one) && (one.isUsers === true || !isCut(one, result)))
-  return withControls({ plan, result }, workload, control =>
-    failures.flatMap(finding => evidenceIn(finding, seenFor(finding, control), varied)),
-  )
+  expectations: Expectations,
+  options: RunOptions,
+  isFaultFree = false,
+): Promise<TrialResult> {
+  const { plan, result } = run
+  const anomalies = new Set(result.findings.filter(isFailure).map(({ anomaly }) => anomaly))
+  // The checks of a run that was not drained have not run, so nothing shows that it has no other failure.
+  if (![...anomalies].some(expectations.mayAccept) || !result.drained) return result
+  // A run on real brokers cannot be repeated, so no trace shows its causes.
+  if (!backendOf(plan, options).isDeterministic) return result
+  const observed = 'trace' in run ? run : await runWithTrace(plan, workload, options)
+  if (observed.result.digests.events !== result.digests.events) return result
+  const traced = { ...observed, result }
+  if (isFaultFree || !hadFaults(traced, workload)) return matchFindings(traced, workload, expectations, () => false)
+  const asksForFault = expectations.add !== undefined || expectations.entries.some(one => one.needsFault !== false)
+  // Real processes cannot react to a change of their recording. Their sweep has a run without faults instead.
+  if (!asksForFault || plan.served !== undefined) return matchFindings(traced, workload, expectations, () => true)
+
+  const mayAccept = (anomaly: string): boolean => anomalies.has(anomaly) && expectations.mayAccept(anomaly)
+  const control = await runWithoutFaults(run, workload, { ...expectations, mayAccept }, options)
+  const left = new Set(control.findings.filter(isFailure).map(({ anomaly }) => anomaly))
+  const sorted = await matchFindings(traced, workload, expectations, anomaly => !left.has(anomaly))
+  const restsOnControl = sorted.expected?.some(({ entries }) => entries.every(one => one.needsFault !== false))
+  if (!restsOnControl || (control.drained && control.verdict !== 'unknown')) return sorted
+  const why = whyUnknown(control)?.reason ?? 'it did not end'
+  const unknown = coded('expected-unproven', `an entry needs a fault, but the run without faults is unknown: ${why}`)
+  return withTrialVerdict({ ...sorted, results: [...sorted.results, unknownResult(workload.name, unknown)] })
+}
+
+function hadFaults(run: RunWithTrace, workload: Workload): boolean {
+  const { plan, result } = run
+  // Only the trace has the faults at the connections of real processes.
+  if (plan.served !== undefined) return seenRuns(run, workload)(undefined, undefined).timeline.faults.length > 0
+  return [...result.faults, ...result.choicesFired, ...(plan.buggify ?? [])].length > 0
+}
+
+async function runWithoutFaults(run: EndedRun, workload: Workload, expectations: Expectations, given: RunOptions) {
+  const plan = faultFreePlan(run.plan, workload)
+  const options = { ...repeating(given), given: { ...given.given, ...controlSettings(run) } }
+  const result = await runTrial(plan, workload, options)
+  return withoutExpected({ plan, result }, workload, expectations, options, true)
+}
+
+/** Observers have seen the run already. */
+const repeating = ({ backend, checkers, given }: RunOptions): RunOptions => ({
+  backend,
+  given,
+  ...(checkers && { checkers }),
+})
+
+async function runWithTrace(plan: Plan, workload: Workload, options: RunOptions): Promise<RunWithTrace> {
+  const { tracing, traced } = tracingOf(plan)
+  return traced(await runTrial(plan, workload, { ...repeating(options), ...tracing }))
+}
+
+/** Returns the options that trace a run, and a function that adds to its result what they have collected. */
+export function tracingOf(plan: Plan) {
+  const collected: Omit<RunWithTrace, 'result'> = { plan, trace: new ColumnarTrace() }
+  const tracing: RunOptions = {
+    trace: collected.trace,
+    onWrites: writes => void Object.assign(collected, { writes }),
+    onContinued: continued => void Object.assign(collected, { continued }),
+  }
+  return { tracing, traced: (result: TrialResult): RunWithTrace => ({ ...collected, result }) }
 }

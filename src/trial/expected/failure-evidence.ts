@@ -1,8 +1,9 @@
 /**
  * Reads from a finding and its traced run the evidence that an entry of `expectedFailures` names. None of it is a line,
- * an id or a time, so it outlasts edits and other seeds. The fault is not part of it either: a bug that loses a record
+ * an id or a time, so it outlasts edits and other seeds. The kind of fault is not part of it either: a bug that loses a record
  * at a crash also loses it at a refused write, and random faults have no injection point.
  */
+import type { Cause } from '../../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { builtInEvidence } from '../../../checkers/evidence/evidence.ts'
 import { withholdingNothing } from '../../../reports/causes/harmless-damage.ts'
@@ -13,6 +14,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import type { FailureEvidence } from '../../config/expected-failure.ts'
 import type { History } from '../../history/operation.ts'
 import { explain, runOfFinding, type SeenRun } from '../explain/explain-finding.ts'
+import { callOf, isSameEndpoint } from './named-call.ts'
 import { stableMessage, stableName } from './stable-names.ts'
 
 type Alternatives = readonly Partial<FailureEvidence>[]
@@ -45,15 +47,23 @@ export function statedEvidence(finding: Finding, history: History): readonly Fai
   ].reduce(combined, [{ anomaly }])
 }
 
+/** @param call the request that the cause names. Without one, it may name the sink of a write. */
+export function withCause(stated: FailureEvidence, { code, evidence: { place } }: Cause, call?: string) {
+  const name = call ?? (typeof place === 'string' ? stableName(place) : undefined)
+  const isNamed = name === undefined || (stated.sink !== undefined && isSameEndpoint(stated.sink, name))
+  return { ...stated, cause: code, ...(!isNamed && { call: name }) }
+}
+
 /**
  * Adds the cause of this very finding. It needs no reference run, which a recording could not make. A cause that a
  * report withholds counts too: whether a control run passes differs from seed to seed, and an entry must not.
  */
 export function evidenceIn(finding: Finding, seen: SeenRun, workload: Workload): readonly FailureEvidence[] {
   const run = { ...seen, references: [], control: withholdingNothing(seen.control) }
-  const codes = explain(finding, run, workload).causes.map(({ cause }) => cause.code)
-  const why = codes.length > 0 ? each('cause', codes) : each('after', [disturbanceOf(finding, seen)])
-  return combined(statedEvidence(finding, seen.history), why)
+  const stated = statedEvidence(finding, seen.history)
+  const { causes } = explain(finding, run, workload)
+  if (causes.length === 0) return combined(stated, each('after', [disturbanceOf(finding, seen)]))
+  return causes.flatMap(found => stated.map(one => withCause(one, found.cause, callOf(found, seen))))
 }
 
 function disturbanceOf(finding: Finding, seen: SeenRun): FailureEvidence['after'] {

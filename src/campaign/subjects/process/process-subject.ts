@@ -188,6 +188,7 @@ export class ProcessSubject implements Subject<Experiment> {
       options.only === undefined ? this.runner.baseline && this.conditionsFor(this.runner.baseline) : undefined
     if (this.planned?.plan.experiments.length === 0) await this.conditions?.runNamedConditions()
     await this.conditions?.runDeclaredInput()
+    await this.conditions?.runForExpectedFailures()
     return canContinue
   }
 

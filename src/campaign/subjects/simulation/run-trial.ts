@@ -6,6 +6,7 @@
 import { runInputs } from './experiment-inputs.ts'
 import type { Scheduled } from './scheduled-run.ts'
 import { type CheckedRun, isOfService, type Runner, type TrialOutcome } from './trial-context.ts'
+import { entriesOfTrial } from './trial-entries.ts'
 import { TrialProbes } from './trial-probes.ts'
 import type { TrialStages } from './trial-stages.ts'
 
@@ -39,7 +40,10 @@ export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcom
 
   // The campaign answers in the order of the trials, so the same failure is shrunk with any number of jobs.
   const found = await trial.announce(run, scheduled)
-  if (found.isRepeated) return found
-  const shrunk = await trial.shrink(found)
-  return { ...shrunk, reported: await trial.report(shrunk) }
+  const shrunk = found.isRepeated ? found : await trial.shrink(found)
+  const reported = found.isRepeated ? undefined : await trial.report(shrunk)
+  // Equal failures may need different entries of `expectedFailures`, so each trial looks for its own.
+  if (trial.context.host.needsNoEntries !== true)
+    Object.assign(trial.expectedMarks, await entriesOfTrial(shrunk, scheduled, trial.context, trial.mustEnd))
+  return { ...shrunk, reported }
 }

@@ -31,6 +31,8 @@ export interface TrialHost {
   readonly onOrigin?: (origin: SeedOrigin) => void
   /** Called before each run of the trial that a seed can name, also before a probe. What it throws ends the trial. */
   readonly onRun?: (origin: SeedOrigin) => void
+  /** Nobody will read which entries of `expectedFailures` a failing trial needs. */
+  readonly needsNoEntries?: true
   /** True stops shrinking. */
   readonly isInterrupted?: () => boolean
 }

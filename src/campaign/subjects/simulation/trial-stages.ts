@@ -53,7 +53,7 @@ export class TrialStages {
     {}
   /** From the run that has tested the user's check, which need not be the one that represents the trial. */
   damageMarks: MarkCounts | undefined = undefined
-  /** The expected failures that any run of the trial has had. */
+  /** The expected failures that any run of the trial has had, and the entries that it lacks. */
   readonly expectedMarks: MarkCounts = {}
   private testsCheck = false
   private readonly checkOptions: CheckPlanOptions
@@ -198,7 +198,7 @@ export class TrialStages {
   }
 
   /** A trial that has begun in time gets its verdict, but what only improves its report does not wait. */
-  private readonly mustEnd = (): boolean =>
+  readonly mustEnd = (): boolean =>
     this.context.host.isInterrupted?.() === true || Date.now() >= (this.context.options.shrinksUntil ?? Infinity)
 
   private listMetConditions(plan: Plan, result: TrialResult): void {

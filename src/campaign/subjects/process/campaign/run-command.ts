@@ -12,7 +12,8 @@ import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
 import { runSubjects } from '../../core/run-subjects.ts'
 import type { SubjectResult } from '../../core/subject.ts'
 import { ProcessSubject } from '../process-subject.ts'
-import { clusterBugOf } from '../sweep-results.ts'
+import { marksOfNeededEntries } from '../../../../trial/expected/needed-entries.ts'
+import { clusterBugOf, failuresOf } from '../sweep-results.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { hasStalled } from '../stalled-run.ts'
 import { commandOf } from '../../../../service/hosting/workload/command-workload.ts'
@@ -171,6 +172,12 @@ async function summarize(
     verdict: failsOnClusterBug ? 'invalid' : verdict,
     wallMs: performance.now() - startedAt,
     pass: stall ? { ...sweep, stall: stall.fields } : { ...sweep },
+  }
+  if (failures.length > 0) {
+    // A confirmed run has only the faults that its failure needs, so it decides what the entry says about them.
+    const failing = [...failures.map(one => one.run), ...runs.filter(one => failuresOf(one).length > 0)]
+    const plans = failing.map(({ plan }) => plan)
+    summary.marks = { ...summary.marks, ...(await marksOfNeededEntries(workload, plans)) }
   }
   if (conditionResults !== undefined) summary.conditions = { ...maskedSentences(conditionResults), risks }
   const unknownReason = reworded(reasonIn(result), reason => [reason, ...(stall?.lines ?? [])].join('\n'))
