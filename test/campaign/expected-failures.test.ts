@@ -5,7 +5,8 @@ import type { CampaignOutcome } from '../../src/campaign/campaign-outcome.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import { experimentResultsOf } from '../../src/campaign/subjects/process/run-findings.ts'
 import { SweepTally } from '../../src/campaign/subjects/simulation/sweep-trials.ts'
-import { proposedLines, unmetLines } from '../../src/campaign/summary/expected-lines.ts'
+import { emptyTotals } from '../../src/campaign/subjects/totals.ts'
+import { unmetLines, whyEntriesHideAll } from '../../src/campaign/summary/expected-lines.ts'
 import { sweepLines } from '../../src/campaign/summary/sweep-lines.ts'
 import { withoutResult } from '../../src/campaign/subjects/trial-summary.ts'
 import { entryLine, type ExpectedFailure, hasExpired, matches } from '../../src/config/expected-failure.ts'
@@ -15,7 +16,13 @@ import { expectedMarks } from '../../src/trial/expected/expected-marks.ts'
 import { statedEvidence } from '../../src/trial/expected/failure-evidence.ts'
 import type { ProcessRun } from '../../src/trial/process/run-processes.ts'
 
-const LOSS = { anomaly: 'never-handled', input: 'orders', sink: 'table bills', cause: 'commit-before-work' }
+const LOSS = {
+  anomaly: 'never-handled',
+  input: 'orders',
+  sink: 'table bills',
+  cause: 'swallowed-error',
+  call: 'GET /a',
+}
 const ENTRY = { ...LOSS, reason: 'SHOP-7' }
 
 it('matches only equal evidence, also if the entry leaves a field out', () => {
@@ -25,6 +32,18 @@ it('matches only equal evidence, also if the entry leaves a field out', () => {
     expect(matches({ ...ENTRY, [field]: undefined }, LOSS), field).toBe(false)
     expect(matches(ENTRY, { ...LOSS, [field]: undefined }), field).toBe(false)
   }
+})
+
+it('matches a failure without faults only if the entry says that it needs none', () => {
+  const accepts = (needsFault: boolean | undefined) =>
+    [true, false].map(found =>
+      matches({ ...LOSS, ...(needsFault !== undefined && { needsFault }) }, { ...LOSS, needsFault: found }),
+    )
+  expect([accepts(true), accepts(undefined), accepts(false)]).toEqual([
+    [true, false],
+    [true, false],
+    [true, true],
+  ])
 })
 
 it('matches a part of a message, and a loss after a crash only after a crash', () => {
@@ -80,21 +99,6 @@ it('accepts no repeat whose copies differ in a further field', () => {
     )
   expect([accepts([], []), accepts(['note'], ['note'])]).toEqual([true, true])
   expect([accepts([], ['amount']), accepts(['note'], ['note', 'amount'])]).toEqual([false, false])
-})
-
-it('says why a failure has no entry, and that an entry may not suffice', () => {
-  const lines = (failure: object) =>
-    proposedLines({
-      workloads: { shop: {} },
-      failures: [{ workload: 'shop', ...failure }],
-    } as unknown as CampaignOutcome)
-  expect(lines({ anomaly: 'check-failed', entries: [] })).toEqual([expect.stringContaining('yield findings')])
-  // A built-in workload has no definition.
-  expect(lines({ anomaly: 'no-progress' })).toEqual([])
-  expect(lines({ anomaly: 'lost', entries: ['{}'] })[0]).toContain('further failures may then show')
-  const entries = ["{ anomaly: 'lost', cause: 'stale-cache' }"]
-  expect(lines({ entries }).at(-1)).toContain('need not be the mistake')
-  expect(lines({ entries, causes: [{ code: 'stale-cache' }] }).at(-1)).toContain(entries[0])
 })
 
 it('shows a simulated experiment that has failed as expected', () => {
@@ -174,6 +178,26 @@ function tallyOf(entry: ExpectedFailure, trials: number, met: number): CampaignT
 it('fails for an expired entry, although no trial has met it', () => {
   expect(tallyOf({ ...ENTRY, expires: '9999-01-01' }, 1, 0).exitCode(false)).toBe(0)
   expect(tallyOf({ ...ENTRY, expires: '2020-01-01' }, 1, 0).exitCode(false)).toBe(1)
+})
+
+it('is unknown if an entry without a cause has accepted each of several trials', () => {
+  const { cause: _, ...withoutCause } = ENTRY
+  const hiding = tallyOf(withoutCause, 3, 3)
+  expect(hiding.exitCode(false)).toBe(2)
+  expect(hiding.problems).toEqual([expect.stringMatching(/no trial of shop was valid.*has no cause/)])
+  const others = [tallyOf(withoutCause, 3, 2), tallyOf(withoutCause, 1, 1), tallyOf(ENTRY, 3, 3)]
+  expect(others.map(tally => tally.exitCode(false))).toEqual([0, 0, 0])
+})
+
+it('applies that rule to the experiments of real processes', () => {
+  const marks = expectedMarks([{ anomaly: 'lost', reason: 'SHOP-7' }], [])
+  const workloads = { shop: { ...emptyTotals(), trials: 1, marks: { [Object.keys(marks)[0]!]: 2 } } }
+  const valid = { faults: 1, isInjected: true, verdict: 'valid' }
+  const expected = { ...valid, isExpected: true }
+  const reasons = (...tried: object[]) =>
+    whyEntriesHideAll({ workloads, passes: [{ workload: 'shop', tried }] as never })
+  expect(reasons(expected, expected, { ...valid, faults: 0 })).toHaveLength(1)
+  expect([reasons(expected, valid), reasons(expected)]).toEqual([[], []])
 })
 
 it('points out an entry that a whole campaign has not met', () => {

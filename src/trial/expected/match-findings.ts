@@ -8,13 +8,14 @@
 import type { Cause } from '../../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { coded, unknownResult, withTrialVerdict } from '../../../checkers/verdict.ts'
+import type { AskControl } from '../../../reports/causes/controls.ts'
 import { causesAmong } from '../../../reports/causes/suites/chain-causes.ts'
 import { impossibleOperation } from '../../../reports/history/cycle-story.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { asUserWorkload } from '../../../workloads/kinds.ts'
 import { type ExpectedFailure, type FailureEvidence, matches } from '../../config/expected-failure.ts'
-import { withControls } from '../explain/cause-controls.ts'
+import { type MadeControls, withControls } from '../explain/cause-controls.ts'
 import { runOfFinding, type SeenRun } from '../explain/explain-finding.ts'
 import { type RunWithTrace, seenRuns } from '../explain/seen-run.ts'
 import type { ExpectedFinding, TrialResult } from '../trial-result.ts'
@@ -51,13 +52,14 @@ export async function matchFindings(
   const excused: number[] = []
   const rechecked = new Set<string>()
   const results = [...result.results]
+  const controls: MadeControls = new Map()
   // This loop also gets the findings that it appends.
   for (const finding of findings) {
     if (!isFailure(finding) || isCut(finding, result) || !expectations.mayAccept(finding.anomaly)) continue
     const known = { excused, needsFault: needsFault(finding.anomaly) }
-    const evidence = await withControls({ plan, result }, workload, control =>
-      decidingEvidence(finding, seenFor(finding, control), varied, { ...expectations, ...known }),
-    )
+    const describe = (control: AskControl) =>
+      decidingEvidence(finding, seenFor(finding, control), varied, { ...expectations, ...known })
+    const evidence = await withControls({ plan, result }, workload, describe, controls)
     const entriesFor = (one: FailureEvidence) => expectations.entries.filter(entry => matches(entry, one))
     for (const one of evidence) if (entriesFor(one).length === 0) expectations.add?.(one)
     const met = evidence.map(entriesFor)

@@ -45,14 +45,21 @@ export interface ControlledTrial {
 export const controlSettings = ({ plan, result }: ControlledTrial): RunSettings =>
   result.faults.length + result.choicesFired.length > 0 || plan.conditions !== undefined ? { testsRecovery: true } : {}
 
-/** Detectors are synchronous. So `describe` collects their questions, and runs again until they have no new ones. */
+/** By their questions, the control runs of one trial. */
+export type MadeControls = Map<string, ControlRun | undefined>
+
+/**
+ * Detectors are synchronous. So `describe` collects their questions, and runs again until they have no new ones.
+ * @param made the runs for other findings of this trial. They save time, and do not change which questions get an answer.
+ */
 export async function withControls<T>(
   trial: ControlledTrial,
   workload: Workload,
   describe: (ask: AskControl) => T,
+  made: MadeControls = new Map(),
 ): Promise<T> {
   const { plan } = trial
-  const runs = new Map<string, ControlRun | undefined>()
+  const runs: MadeControls = new Map()
   for (;;) {
     const asked: Control[] = []
     const described = describe(control => {
@@ -62,7 +69,9 @@ export async function withControls<T>(
     const next = asked.find(control => !runs.has(JSON.stringify(control)))
     // A recording holds the requests of real clients, which cannot react to a change.
     if (next === undefined || runs.size === MAX_RUNS || plan.served !== undefined) return described
-    runs.set(JSON.stringify(next), await runControl(next, trial, workload))
+    const key = JSON.stringify(next)
+    if (!made.has(key)) made.set(key, await runControl(next, trial, workload))
+    runs.set(key, made.get(key))
   }
 }
 

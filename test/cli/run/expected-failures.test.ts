@@ -32,13 +32,23 @@ async function eachMessage({ message: { value } }) {
 }
 consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage }))
 `
+/** It drops an order whose lookup fails. With SWALLOWS, it also drops one whose shipment fails. */
+const LOOKER = `const kafka = new (require('kafkajs').Kafka)({ brokers: process.env.KAFKA_BROKERS.split(',') })
+const consumer = kafka.consumer({ groupId: 'shop' })
+async function eachMessage({ message: { value } }) {
+  if (!(await fetch(process.env.SHOP_URL + '/stock/' + JSON.parse(value).id)).ok) return
+  const { ok } = await fetch(process.env.SHOP_URL + '/shipments', { method: 'POST', body: value })
+  if (!ok && !process.env.SWALLOWS) throw new Error('not shipped')
+}
+consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage }))
+`
 const example = (file: string): string => readFileSync(join(PACKAGE, 'examples/wallet', file), 'utf8')
-/** Some records after the first one that it applies twice, this wallet forgets its balance. */
+/** Some records after the first one that it applies twice, this wallet forgets its balance. With CAPS, it caps deposits. */
 const FORGETFUL = example('wallet.ts')
   .replace('#balance = 0', '#balance = 0\n  #ids = new Set<string>()\n  #since = 0')
   .replace(
     'this.#balance += amount',
-    `this.#balance += amount
+    `this.#balance += process.env.CAPS ? Math.min(amount, 90) : amount
     if ((this.#since > 0 || this.#ids.has(id)) && ++this.#since === 12 && process.env.FORGETS) this.#balance = 0
     this.#ids.add(id)`,
   )
@@ -48,7 +58,10 @@ import { defineService } from ${JSON.stringify(ENTRY)}
 const reason = 'SHOP-7'
 const loss = { anomaly: 'never-handled', input: 'orders', cause: 'commit-before-work', reason }
 const repeat = { anomaly: 'handled-twice', input: 'orders', sink: 'POST http://mail.example.com/mails', cause: 'not-idempotent', reason }
-const twice = { anomaly: 'nonlinearizable', checker: 'linearizable', operation: 'read', cause: 'retried-write', reason }
+const twice = { anomaly: 'nonlinearizable', checker: 'linearizable', operation: 'read', cause: 'retried-write', call: 'topic deposits', reason }
+const anyWrongRead = { anomaly: 'nonlinearizable', checker: 'linearizable', operation: 'read', reason }
+const older = { anomaly: 'never-handled', input: 'orders', cause: 'swallowed-error', reason }
+const lookup = { ...older, call: 'GET http://shop.example.com/stock/*', needsFault: true }
 const feeds = [{ name: 'orders', partitions: 1, value: id => JSON.stringify({ id }) }]
 const SHOP_URL = 'http://shop.example.com'
 const shop = (name, expectedFailures, env, more = { entry: './shipper.cjs' }) =>
@@ -69,17 +82,34 @@ export default { workloads: [
   shop('real', [loss], { REAL: '1' }, { command: ['node', 'shipper.cjs'] }),
   shop('mails', [repeat], {}, { entry: './mailer.cjs' }),
   shop('counts', [repeat], { COUNTS: '1' }, { entry: './mailer.cjs' }),
+  shop('lookup', [lookup], {}, { entry: './looker.cjs' }),
+  shop('older', [older], {}, { entry: './looker.cjs' }),
+  shop('swallows', [lookup], { SWALLOWS: '1' }, { entry: './looker.cjs' }),
+  shop('real-odd', [{ anomaly: 'odd', message: 'An order is odd.', reason }], { REAL: '1' }, {
+    command: ['node', 'shipper.cjs'],
+    defaultCheck: false,
+    check: ({ calls }) => (calls.length > 0 ? [{ anomaly: 'odd', title: 'An order is odd.' }] : []),
+    narrowCheck: true,
+  }),
+  wallet('caps', [twice, anyWrongRead], { CAPS: '1' }),
   wallet('wallet', [twice], {}),
   wallet('forgets', [twice], { FORGETS: '1' }),
 ] }
 `
 const KILL = 'kill after OffsetCommit'
 const REFUSE = 'refuse before PUT shop.example.com/counts/{id}'
+const LOOKUP = 'refuse before GET /stock/{id}'
 const CUT = 'cut after Produce deposits'
 
 const cwd = emptyFolder()
 symlinkSync(join(PACKAGE, 'node_modules'), join(cwd, 'node_modules'))
-const FILES = { 'shipper.cjs': SHIPPER, 'mailer.cjs': MAILER, 'wallet.ts': FORGETFUL, 'trial.config.mjs': CONFIG }
+const FILES = {
+  'shipper.cjs': SHIPPER,
+  'mailer.cjs': MAILER,
+  'looker.cjs': LOOKER,
+  'wallet.ts': FORGETFUL,
+  'trial.config.mjs': CONFIG,
+}
 for (const [name, text] of Object.entries({ ...FILES, 'client.ts': example('client.ts') }))
   writeFileSync(join(cwd, name), text)
 const trial = sharedProcess()
@@ -93,13 +123,23 @@ const run = (name: string, scenario: string, ...flags: readonly string[]) =>
   printed('run', name, ...FLAGS, '-x', '1', '--scenario', scenario, ...flags)
 
 it.each([
-  ['new', KILL, 1, "{ anomaly: 'never-handled', input: 'orders', cause: 'commit-before-work', reason: '' },"],
+  [
+    'new',
+    KILL,
+    1,
+    "{ anomaly: 'never-handled', input: 'orders', cause: 'commit-before-work', needsFault: true, reason: '' },",
+  ],
   ['many', 'refuse before POST /shipments', 1, "{ anomaly: 'never-handled', input: 'orders', cause: "],
   ['expired', KILL, 1, 'of expired expired after 2020-02-29'],
   ['blind-check', KILL, 2, '[check-accepts-damage]'],
   ['real', KILL, 0, 'real failed as expected with never-handled'],
   ['mails', REFUSE, 0, 'mails failed as expected with handled-twice'],
   ['counts', REFUSE, 1, 'FAIL wrong-state'],
+  ['lookup', LOOKUP, 0, 'lookup failed as expected with never-handled'],
+  ['older', LOOKUP, 1, 'is refused, because it does not name its call'],
+  ['swallows', 'refuse before POST /shipments', 1, "call: 'POST http://shop.example.com/shipments'"],
+  ['real-odd', KILL, 1, "message: 'An order is odd.', needsFault: false"],
+  ['caps', CUT, 1, "operation: 'read', needsFault: false"],
   ['wallet', CUT, 0, 'wallet failed as expected with nonlinearizable'],
   ['forgets', CUT, 1, 'FAIL nonlinearizable'],
 ])('%s with %s ends with %i', async (name, scenario, code, text) => {
