@@ -25,10 +25,8 @@ it('prints an entry as source code, and nothing if none is needed', () => {
 })
 
 it('leaves out an entry whose failure another one accepts', () => {
-  const [wide, other] = [
-    { ...NEEDED, needsFault: false },
-    { ...NEEDED, call: 'topic bills' },
-  ]
+  const wide = { ...NEEDED, needsFault: false }
+  const other = { ...NEEDED, call: 'topic bills' }
   expect(proposedEntries(neededMarks([NEEDED, wide, other], []))).toEqual([wide, other])
   const [starred, bare] = ['Seat * is gone', 'Seat is gone'].map(message => ({ anomaly: 'lost', message }))
   expect(proposedEntries(neededMarks([starred!, bare!], []))).toHaveLength(1)

@@ -173,12 +173,7 @@ async function summarize(
     wallMs: performance.now() - startedAt,
     pass: stall ? { ...sweep, stall: stall.fields } : { ...sweep },
   }
-  if (failures.length > 0) {
-    // A confirmed run has only the faults that its failure needs, so it decides what the entry says about them.
-    const failing = [...failures.map(one => one.run), ...runs.filter(one => failuresOf(one).length > 0)]
-    const plans = failing.map(({ plan }) => plan)
-    summary.marks = { ...summary.marks, ...(await marksOfNeededEntries(workload, plans)) }
-  }
+  summary.marks = { ...summary.marks, ...(await neededEntriesOf(subject)) }
   if (conditionResults !== undefined) summary.conditions = { ...maskedSentences(conditionResults), risks }
   const unknownReason = reworded(reasonIn(result), reason => [reason, ...(stall?.lines ?? [])].join('\n'))
   Object.assign(summary, unknownReason)
@@ -193,6 +188,13 @@ async function summarize(
       isRepeated: false,
     }))
   return summary
+}
+
+/** A confirmed run has only the faults that its failure needs, so it comes first, and decides what an entry says. */
+function neededEntriesOf({ workload, runs, failures: { confirmed } }: ProcessSubject) {
+  const failing = confirmed.length === 0 ? [] : runs.filter(run => failuresOf(run).length > 0)
+  const plans = [...confirmed.map(({ run }) => run.plan), ...failing.map(({ plan }) => plan)]
+  return marksOfNeededEntries(workload, plans)
 }
 
 /** Collects the worst damage, such as dead letters, that valid runs had within the definition's `limits`. */
