@@ -12,6 +12,7 @@ import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
 import { runSubjects } from '../../core/run-subjects.ts'
 import type { SubjectResult } from '../../core/subject.ts'
 import { ProcessSubject } from '../process-subject.ts'
+import type { MarkCounts } from '../../../../trial/coverage/coverage.ts'
 import { marksOfNeededEntries } from '../../../../trial/expected/needed-entries.ts'
 import { clusterBugOf, failuresOf } from '../sweep-results.ts'
 import type { SweepOptions } from '../sweep-options.ts'
@@ -165,7 +166,7 @@ async function summarize(
   }
   const failsOnClusterBug = clusterBug !== undefined && run.switches.failOnClusterBug
   const summary: Writable<SweepSummary> = {
-    ...totalsOf(subject),
+    ...totalsOf(subject, await neededEntriesOf(subject)),
     ...(damage.length > 0 && { damage }),
     seed: run.seed,
     workload: name,
@@ -173,7 +174,6 @@ async function summarize(
     wallMs: performance.now() - startedAt,
     pass: stall ? { ...sweep, stall: stall.fields } : { ...sweep },
   }
-  summary.marks = { ...summary.marks, ...(await neededEntriesOf(subject)) }
   if (conditionResults !== undefined) summary.conditions = { ...maskedSentences(conditionResults), risks }
   const unknownReason = reworded(reasonIn(result), reason => [reason, ...(stall?.lines ?? [])].join('\n'))
   Object.assign(summary, unknownReason)
@@ -219,7 +219,7 @@ function explainUnknown(subject: ProcessSubject, result: SubjectResult, run: Com
 }
 
 /** Adds up the statistics of all runs, including those of worker threads. */
-function totalsOf({ runs, parallelRuns }: ProcessSubject) {
+function totalsOf({ runs, parallelRuns }: ProcessSubject, neededEntries: MarkCounts) {
   const all = [...parallelRuns.results, ...runs].flatMap(({ result }) => (result ? summaryOf(result, 0) : []))
   const sumByKey = (counts: readonly (Readonly<Record<string, number>> | undefined)[]) => {
     const sums: Record<string, number> = {}
@@ -238,7 +238,7 @@ function totalsOf({ runs, parallelRuns }: ProcessSubject) {
     virtualUs: all.reduce((sum, { virtualUs }) => sum + virtualUs, 0),
     events: all.reduce((sum, { events }) => sum + events, 0),
     digest: all.at(-1)?.digest ?? '',
-    marks: sumByKey(all.map(({ marks }) => marks)),
+    marks: sumByKey([...all.map(({ marks }) => marks), neededEntries]),
     anomalies: sumByKey(all.map(({ anomalies }) => anomalies)),
     allowedOfUsers: sumByKey(all.map(({ allowedOfUsers }) => allowedOfUsers)),
     known: all.flatMap(({ known }) => known),
