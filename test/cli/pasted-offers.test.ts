@@ -47,7 +47,7 @@ const offersOfPage = (html: string): string[] =>
 const offersOfTerminal = (output: string): string[] =>
   output
     .split('\n')
-    .filter(line => /\w_s\d\w{12}|\bt6\w{24}|npx |regressions: /.test(line))
+    .filter(line => /\w_s\d\w{12}|\bt\d\w{24}|npx |regressions: /.test(line))
     .map(line => /`(npx [^`]+)`/.exec(line)?.[1] ?? line.replace(/^ {2}[a-z]+ +/, ''))
 
 function kindOf(offer: string): 'command' | 'test' | 'option' | 'name' {
