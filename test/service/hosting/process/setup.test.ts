@@ -48,10 +48,11 @@ const SERVICE = {
   feeds: [{ name: 'orders' }],
   records: [4, 4],
   instances: 1,
-  isolate: { writable: [COUNTS] },
   postgres: { migrations: 'schema.sql' },
   setup: [[process.execPath, 'seed.cjs', 'postgres://shop@localhost:7002/shop']],
 } as const satisfies ServiceOptions
+/** For a service that the test itself prepares, without the command line's TRIAL_WRITABLE. */
+const COUNTED = { ...SERVICE, isolate: { writable: [COUNTS] } }
 const AS_COMMAND = { entry: undefined, command: [process.execPath, 'main.cjs'] }
 
 /** @param more further fields of the definition, as source */
@@ -149,7 +150,7 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
   it('a failing command has its masked output in the error', async () => {
     const setup = ['true', 'echo "key $PARTNER"; exit 3', `touch ${COUNTS}/$(basename $PWD)`]
     const folder = project()
-    await expect(serviceIn(folder, { ...SERVICE, setup }).prepare!()).rejects.toMatchObject({
+    await expect(serviceIn(folder, { ...COUNTED, setup }).prepare!()).rejects.toMatchObject({
       code: 'config',
       message: expect.stringContaining('exit code 3'),
       hint: expect.stringContaining('key [PARTNER]'),
@@ -160,7 +161,7 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
 
   it('runs once for equal definitions, and again for other variables', NIGHTLY, async () => {
     const folder = project()
-    for (const env of [{}, {}, { MODE: '1' }]) await serviceIn(folder, { ...SERVICE, env }).prepare!()
+    for (const env of [{}, {}, { MODE: '1' }]) await serviceIn(folder, { ...COUNTED, env }).prepare!()
     expect(runsIn(folder)).toBe(2)
   })
 
