@@ -260,7 +260,7 @@ export const REASON_CODES = {
   'expected-unproven': [
     'An entry of [`expectedFailures`](ci.md#expected-failures) may hide another bug.',
     'If it has no `cause` and accepts every trial, fix the bug, or keep its trigger out of the input. If it needs a ' +
-      'fault, find out with `--faults none` why the run without faults has no verdict.',
+      'fault, find out with `--faults none` why the trial does not pass without faults.',
   ],
   'check-accepts-damage': [
     'Your `check` passed [damaged copies](properties.md#checks) of a trial.',

@@ -43,6 +43,7 @@ it.each([
   [LOSS, NEEDED, 'is refused, because it does not name its call'],
   [LOSS, { ...LOSS, needsFault: false }, 'is refused, because it does not say that its failure needs no fault'],
   [NEEDED, { ...NEEDED, call: 'topic bills' }, 'it has another call. It may be a new bug'],
+  [{ ...LOSS, call: 'topic bills' }, NEEDED, 'it has another call. It may be a new bug'],
   [NEEDED, { ...NEEDED, needsFault: false }, 'it occurs without faults. It may be a new bug'],
 ])('says why %j has not accepted %j', (entry, needed, words) => {
   const [, comment] = printed([needed], [{ ...entry, reason: 'SHOP-7\nprocess.exit()' }])

@@ -41,7 +41,7 @@ describe('the entry of the command line', () => {
       'commander',
     ]
     expect(loaded.filter(path => !allowed.some(start => path.startsWith(start)))).toEqual([])
-    expect(loaded.length).toBeLessThanOrEqual(32)
+    expect(loaded.length).toBeLessThanOrEqual(36)
   })
 
   it('is as small when compiled, because the rest is in other files', LONG, () => {

@@ -39,7 +39,7 @@ it('the schema accepts every report that the type allows', () => {
 })
 
 it('the report of every release is read and rendered', () => {
-  expect(FILES).toHaveLength(15)
+  expect(FILES).toHaveLength(17)
   for (const model of FILES.map(readReportFile))
     for (const text of rendered(model)) expect(text).toContain(model.verdict.anomaly)
 })

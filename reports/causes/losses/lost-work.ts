@@ -171,7 +171,7 @@ function afterFailure(failure: FailureBeforeCommit, delivery: Delivery, context:
     `waiting for the ${write.kind} for ${activity.name}. Then it ${end.text}. In a control run without that ` +
     `fault, the ${write.kind} succeeded after the commit.`
   const evidence = { ...recordFields(activity), committed: commit.offset, isAutomatic: isAutomatic(commit, context) }
-  const cause = causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event)
+  const cause = causeOf('write-not-awaited', text, { ...evidence, write: write.kind, place: write.sink }, write.event)
   return [claim(cause, commit, failure.at, end)]
 }
 
@@ -268,7 +268,8 @@ function committedEarly(delivery: Delivery, samples: readonly RecordSample[], co
   const isBegun = afterUs <= 0 || (source === null && write?.kind === 'send' && early.some(one => one.isPassed))
   if (write !== undefined && (isBegun || (evidence.isAutomatic && afterUs <= AT_ONCE_US))) {
     const text = `${committed} without waiting for the ${write.kind} for ${activity.name}.${ending}`
-    return [claim(causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event), ...proof)]
+    const fields = { ...evidence, write: write.kind, place: write.sink }
+    return [claim(causeOf('write-not-awaited', text, fields, write.event), ...proof)]
   }
   const text = `${committed} before it had written anything${activity.missedSinksText} for ${activity.name}.${ending}`
   return [claim(causeOf('commit-before-work', text, evidence, commit.data), ...proof)]

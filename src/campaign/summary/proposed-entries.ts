@@ -47,7 +47,8 @@ function whyStillFailing(needed: FailureEvidence, entries: readonly ExpectedFail
   if (alike === undefined) return undefined
   const entry = `The entry with the reason ${quoted(alike.reason)}`
   const isOtherCall = alike.call !== needed.call
-  if (alike.needsFault === undefined) {
+  // Entries of earlier versions have neither field.
+  if (alike.needsFault === undefined && alike.call === undefined) {
     const lack = isOtherCall ? 'name its call' : 'say that its failure needs no fault'
     return `${entry} is refused, because it does not ${lack}. If this is the same bug, replace that entry.`
   }

@@ -27,6 +27,8 @@ export interface Condition {
   readonly runtimes: readonly ConditionRuntime[]
   /** The range of values. A condition without a scale is either on or off. */
   readonly scale?: Scale
+  /** It stops processes or servers, so a failure under it is not shown to occur without faults. */
+  readonly isFault?: true
   /** It would mask these conditions or multiply their cost, so no planned run has it together with one of them. */
   readonly hides?: readonly ConditionName[]
   /** A clause that follows "when", such as `calls take 120 ms`. */

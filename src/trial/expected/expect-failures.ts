@@ -7,7 +7,7 @@ import { coded, unknownResult, withTrialVerdict } from '../../../checkers/verdic
 import type { Workload } from '../../../workloads/contract.ts'
 import { asUserWorkload } from '../../../workloads/kinds.ts'
 import { backendOf } from '../../backend/backend.ts'
-import { type ExpectedFailure, hasExpired } from '../../config/expected-failure.ts'
+import { type ExpectedFailure, type FailureEvidence, hasExpired } from '../../config/expected-failure.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import { controlSettings } from '../explain/cause-controls.ts'
@@ -16,7 +16,7 @@ import { type RunOptions, runTrial } from '../run-plan.ts'
 import { type TrialResult, whyUnknown } from '../trial-result.ts'
 import { expectedMarks, today } from './expected-marks.ts'
 import { type Expectations, isFailure, matchFindings } from './match-findings.ts'
-import { faultFreePlan } from './without-faults.ts'
+import { assumesFaults, faultFreePlan } from './without-faults.ts'
 
 export async function withExpectedFailures(
   plan: Plan,
@@ -57,18 +57,26 @@ export async function withoutExpected(
   const traced = { ...observed, result }
   if (isFaultFree || !hadFaults(traced, workload)) return matchFindings(traced, workload, expectations, () => false)
   const asksForFault = expectations.add !== undefined || expectations.entries.some(one => one.needsFault !== false)
-  // Real processes cannot react to a change of their recording. Their sweep has a run without faults instead.
+  // Real processes cannot react to a change of their recording. Their sweep repeats the run without faults instead.
   if (!asksForFault || plan.served !== undefined) return matchFindings(traced, workload, expectations, () => true)
 
-  const mayAccept = (anomaly: string): boolean => anomalies.has(anomaly) && expectations.mayAccept(anomaly)
-  const control = await runWithoutFaults(run, workload, { ...expectations, mayAccept }, options)
+  // No report shows another anomaly of that run, so none gets an entry.
+  const { add } = expectations
+  const ofTrial = add && ((evidence: FailureEvidence) => (anomalies.has(evidence.anomaly) ? add(evidence) : undefined))
+  const control = await runWithoutFaults(run, workload, { ...expectations, add: ofTrial }, options)
   const left = new Set(control.findings.filter(isFailure).map(({ anomaly }) => anomaly))
   const sorted = await matchFindings(traced, workload, expectations, anomaly => !left.has(anomaly))
-  const restsOnControl = sorted.expected?.some(({ entries }) => entries.every(one => one.needsFault !== false))
-  if (!restsOnControl || (control.drained && control.verdict !== 'unknown')) return sorted
-  const why = whyUnknown(control)?.reason ?? 'it did not end'
-  const unknown = coded('expected-unproven', `an entry needs a fault, but the run without faults is unknown: ${why}`)
+  const why = assumesFaults(sorted) && !sorted.findings.some(isFailure) ? whyUnproven(control) : undefined
+  if (why === undefined) return sorted
+  const unknown = coded('expected-unproven', `its expected failure needs a fault, but without faults the trial ${why}`)
   return withTrialVerdict({ ...sorted, results: [...sorted.results, unknownResult(workload.name, unknown)] })
+}
+
+function whyUnproven(control: TrialResult): string | undefined {
+  const failure = control.findings.find(isFailure)
+  if (failure !== undefined) return `fails with ${failure.anomaly}: ${failure.title}`
+  if (control.drained && control.verdict !== 'unknown') return undefined
+  return `has no verdict: ${whyUnknown(control)?.reason ?? 'it did not end'}`
 }
 
 function hadFaults(run: RunWithTrace, workload: Workload): boolean {
@@ -79,7 +87,7 @@ function hadFaults(run: RunWithTrace, workload: Workload): boolean {
 }
 
 async function runWithoutFaults(run: EndedRun, workload: Workload, expectations: Expectations, given: RunOptions) {
-  const plan = faultFreePlan(run.plan, workload)
+  const plan = faultFreePlan(run.plan)
   const options = { ...repeating(given), given: { ...given.given, ...controlSettings(run) } }
   const result = await runTrial(plan, workload, options)
   return withoutExpected({ plan, result }, workload, expectations, options, true)

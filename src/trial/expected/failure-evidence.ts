@@ -11,9 +11,11 @@ import { endOfProcess } from '../../../reports/causes/process-ends.ts'
 import { impossibleOperation } from '../../../reports/history/cycle-story.ts'
 import { attemptLog, mayBelongTo } from '../../../reports/story/service/attempt-log.ts'
 import type { Workload } from '../../../workloads/contract.ts'
+import { asUserWorkload } from '../../../workloads/kinds.ts'
 import type { FailureEvidence } from '../../config/expected-failure.ts'
 import type { History } from '../../history/operation.ts'
 import { explain, runOfFinding, type SeenRun } from '../explain/explain-finding.ts'
+import { filesIn } from '../explain/user-files.ts'
 import { callOf, isSameEndpoint } from './named-call.ts'
 import { stableMessage, stableName } from './stable-names.ts'
 
@@ -63,7 +65,8 @@ export function evidenceIn(finding: Finding, seen: SeenRun, workload: Workload):
   const stated = statedEvidence(finding, seen.history)
   const { causes } = explain(finding, run, workload)
   if (causes.length === 0) return combined(stated, each('after', [disturbanceOf(finding, seen)]))
-  return causes.flatMap(found => stated.map(one => withCause(one, found.cause, callOf(found, seen))))
+  const textOf = filesIn(asUserWorkload(workload)!.userCode.folder)
+  return causes.flatMap(found => stated.map(one => withCause(one, found.cause, callOf(found, seen, textOf))))
 }
 
 function disturbanceOf(finding: Finding, seen: SeenRun): FailureEvidence['after'] {

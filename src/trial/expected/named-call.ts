@@ -1,12 +1,14 @@
 /** Names the call, statement or send that a cause blames, without its line and its data. */
 import type { CauseCode } from '../../../checkers/catalogue/mistakes.ts'
-import type { FoundCause } from '../../../reports/causes/detector.ts'
+import type { DetectorContext, FoundCause } from '../../../reports/causes/detector.ts'
 import { valuesIn } from '../../../reports/chain/values.ts'
-import { attemptLog, type ServiceAttempt } from '../../../reports/story/service/attempt-log.ts'
+import { attemptLog } from '../../../reports/story/service/attempt-log.ts'
 import { sinksReadBy, verbOf } from '../../../reports/story/service/service-queries.ts'
 import { fitsPoint } from '../../config/injection-point.ts'
 import type { SeenRun } from '../explain/explain-finding.ts'
 import { stableName } from './stable-names.ts'
+
+type TextOf = DetectorContext['textOf']
 
 /**
  * These causes tell of a request that has failed. The proof of another, such as `commit-before-work`, has one only after
@@ -19,23 +21,29 @@ const OF_FAILED_REQUEST: ReadonlySet<CauseCode> = new Set([
   'retried-write',
 ])
 
-export function callOf({ cause, proof, trails }: FoundCause, run: SeenRun): string | undefined {
+export function callOf({ cause, proof, trails }: FoundCause, run: SeenRun, textOf: TextOf): string | undefined {
   // The cause of a suite has the sink of its write as evidence.
   if (trails !== undefined || !OF_FAILED_REQUEST.has(cause.code)) return undefined
   const failed = attemptLog(run).attempts.find(one => one.isInterrupted && proof.includes(one.index))
-  return failed && stableName(nameOf(failed, run))
+  if (failed === undefined) return undefined
+  const { kind, sink, isWrite, query, event } = failed
+  if (query !== undefined)
+    return stableName([verbOf(query.data), ...(isWrite ? [sink] : sinksReadBy(query.data))].join(' '))
+  if (kind !== 'call') return stableName(sink)
+  const invoked = run.history.flatMap(({ type, value }) => (type === 'invoke' ? JSON.stringify(value) : []))
+  const input = [...(run.inputs ?? []).map(({ text }) => text), ...invoked]
+  const code = [event.source ?? [], event.callers ?? []].flat().map(line => textOf(line.replace(/:\d+$/, '')) ?? '')
+  return stableName(withoutData(sink, input.join('\n'), code.join('\n')))
 }
 
-function nameOf({ kind, sink, isWrite, query }: ServiceAttempt, run: SeenRun): string {
-  if (query !== undefined) return [verbOf(query.data), ...(isWrite ? [sink] : sinksReadBy(query.data))].join(' ')
-  return kind === 'call' ? withoutData(sink, run) : sink
-}
-
-/** A shrunk run has too few calls to show which segments of a path vary, so its input tells which are data. */
-function withoutData(call: string, { inputs = [], history }: SeenRun): string {
-  const invoked = history.flatMap(({ type, value }) => (type === 'invoke' ? JSON.stringify(value) : []))
-  const values = valuesIn([...inputs.map(({ text }) => text), ...invoked].join('\n'))
-  const isData = (segment: string): boolean => /[\d%{]/.test(segment) || values.has(segment)
+/**
+ * A shrunk run has too few calls to show which segments of a path vary. So a segment is data if it has a digit or is a
+ * value of the input, unless the files that make the call spell it out, as in `/v1/orders/${id}/refund`.
+ */
+export function withoutData(call: string, input: string, code: string): string {
+  const values = valuesIn(input)
+  const literals = new Set(code.match(/(?<=\/)[a-z][\w.-]*/gi))
+  const isData = (segment: string): boolean => !literals.has(segment) && (/[\d%{]/.test(segment) || values.has(segment))
   return call.replace(/(?<=[^/]\/)[^/]+/g, segment => (isData(segment) ? '*' : segment))
 }
 

@@ -4,6 +4,7 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
+import { experimentToken } from '../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../run-cli.ts'
 
 afterAll(removeFolders)
@@ -187,4 +188,16 @@ it('lists an expected failure in the merged reports of shards', async () => {
     expectedFailures: [{ workload: 'accepted', cause: 'commit-before-work', reason: 'SHOP-7', times: 2 }],
   })
   for (const name of ['a.xml', 'a.html']) expect(written(name)).toContain('accepted failed as expected with')
+})
+
+it('fails the token of real processes if its accepted failure also occurs without faults', async () => {
+  const pinned = {
+    workload: 'real-odd',
+    anomaly: 'odd',
+    instances: 1,
+    experiments: [[{ fault: 'kill', point: 'after OffsetCommit' } as const]],
+  }
+  const { code, text } = await printed('replay', experimentToken(pinned, false), '--config', 'trial.config.mjs')
+  expect(code, text).toBe(1)
+  expect(text).toContain('FAIL odd')
 })

@@ -2,6 +2,8 @@
  * Explains why a sweep of real processes that found no failure still cannot be called valid, for example because its
  * faults never reached their injection points. Each function returns its reasons, or an empty list.
  */
+import type { ProcessRun } from '../../../trial/process/run-processes.ts'
+import { whyUnknown } from '../../../trial/trial-result.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { count } from '../../../base/text/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
@@ -117,3 +119,7 @@ export function whyWriteUntested(
       'not. Give the service input and `seed` rows with which later records get there too',
   ]
 }
+
+/** @param run the run without input, from which the feeds were to be learned */
+export const whyNoFeed = ({ result }: Pick<ProcessRun, 'result'>) =>
+  coded('no-input', `no topic was seen that the service reads; name it with --feed: ${whyUnknown(result)?.reason}`)

@@ -11,14 +11,14 @@ import type { Scheduler } from '../core/scheduler.ts'
 import type { CaseProgress, Subject, SubjectEnding } from '../core/subject.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
-import { whyUnknown } from '../../../trial/trial-result.ts'
 import { hasConditions } from '../../../config/conditions.ts'
 import { chooseNetwork } from '../../../service/hosting/process/network/choose-network.ts'
 import { coverageAndWarnings } from './sweep-warnings.ts'
 import { commandOf, type CommandService } from '../../../service/hosting/workload/command-workload.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
 import { unconfirmedViolation } from './confirm.ts'
-import { whyIncomplete } from './incomplete-sweep.ts'
+import { experimentsOf, requestWithoutFaults } from './fault-free-run.ts'
+import { whyIncomplete, whyNoFeed } from './incomplete-sweep.ts'
 import { whyProgramUnchecked } from './multiple-programs.ts'
 import type { PinnedExperiments } from './pinned-experiments.ts'
 import { maxExperimentsOfRun, type PlannedSweep } from './planned-sweep.ts'
@@ -175,10 +175,7 @@ export class ProcessSubject implements Subject<Experiment> {
       const run = await this.runner.learnFeeds()
       if (this.runner.feeds.length === 0) {
         this.runs.push(run)
-        const why = whyUnknown(run.result)?.reason
-        this.scheduler.unknown(
-          coded('no-input', `no topic was seen that the service reads; name it with --feed: ${why}`),
-        )
+        this.scheduler.unknown(whyNoFeed(run))
         return false
       }
     }
@@ -188,7 +185,6 @@ export class ProcessSubject implements Subject<Experiment> {
       options.only === undefined ? this.runner.baseline && this.conditionsFor(this.runner.baseline) : undefined
     if (this.planned?.plan.experiments.length === 0) await this.conditions?.runNamedConditions()
     await this.conditions?.runDeclaredInput()
-    await this.conditions?.runForExpectedFailures()
     return canContinue
   }
 
@@ -347,6 +343,8 @@ export class ProcessSubject implements Subject<Experiment> {
     const names = Object.keys(run.plan.conditions ?? {}).join(', ')
     if (verdict === 'unknown')
       return scheduler.unknown({ reason: names ? `with \`${names}\`, ${reason}` : reason, reasonCode })
+    const control = requestWithoutFaults(run)
+    if (control !== undefined) await this.check(await this.runner.forVariant(run.plan.variant).start(control), true)
     if (isAdded) return
     const suspicion = finished.at(-1)?.suspicion
     if (suspicion !== undefined) this.falseAlarms[suspicion]++
@@ -388,7 +386,10 @@ export class ProcessSubject implements Subject<Experiment> {
   private async confirm(suspect: Suspect): Promise<void> {
     const { only } = this.options
     if (only !== undefined && this.pinned?.isMoved !== true) {
-      const pinned = { ...only, experiments: this.runner.withCurrentPointNames(only.experiments) }
+      const pinned = {
+        ...only,
+        experiments: experimentsOf(suspect.run, this.runner.withCurrentPointNames(only.experiments)),
+      }
       return this.failures.add({ ...pinned, ...suspect, failed: 1, runs: 1 }, this.scheduler)
     }
     await this.parallelRuns.stop()

@@ -9,13 +9,14 @@ import type { Connections } from '../../../service/hosting/process/contract.ts'
 import { chooseNetwork } from '../../../service/hosting/process/network/choose-network.ts'
 import { commandOf } from '../../../service/hosting/workload/command-workload.ts'
 import { unconfirmedViolation } from './confirm.ts'
+import { requestWithoutFaults } from './fault-free-run.ts'
 import type { Failure } from './sweep-failures.ts'
 import { feedsNamed } from '../../../trial/process/learned-feeds.ts'
 import type { ProcessBaseline } from '../../../trial/process/traffic/process-baseline.ts'
 import { ProcessReferences } from '../../../trial/process/process-references.ts'
 import { experimentIndexOf, experimentResultsOf } from './run-findings.ts'
 import type { RelayWait } from '../../../trial/process/experiments/relay-wait.ts'
-import { runProcesses } from '../../../trial/process/run-processes.ts'
+import { type ProcessRunOptions, runProcesses } from '../../../trial/process/run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import type { Switches } from '../../../config/switches.ts'
@@ -63,7 +64,7 @@ export function shareRunner(workload: CommandWorkload): ShareRunner {
   const references = new ProcessReferences(workload)
   return async (share, signal) => {
     const { experiments, deadline } = share
-    const run = await runProcesses(workload, {
+    const options: ProcessRunOptions = {
       ...share,
       signal,
       // The first reference run is the baseline of all later comparisons, so it must have no broken records.
@@ -73,11 +74,14 @@ export function shareRunner(workload: CommandWorkload): ShareRunner {
       maxExperiments: experiments.length,
       next: (_, finished) =>
         Date.now() >= deadline || finished.at(-1)?.suspicion === 'missing' ? undefined : experiments[finished.length],
-    })
+    }
+    const own = await runProcesses(workload, options)
+    const control = share.isRiskSearch ? undefined : requestWithoutFaults(own)
+    const run = control === undefined ? own : await runProcesses(workload, { ...options, ...control })
     const { result, connections, finished } = run
     const [failure] = failuresOf(run)
     if (result.verdict === 'valid')
-      return { tried: experimentResultsOf(run, 'valid'), result, damage: damageOfRun(run), connections }
+      return { tried: experimentResultsOf(own, 'valid'), result: own.result, damage: damageOfRun(own), connections }
     // If the processes cannot start while those of the main thread run, that says nothing about the service.
     if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
     const { reason, reasonCode } = failure

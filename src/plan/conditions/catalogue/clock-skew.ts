@@ -31,6 +31,7 @@ const BUSY = { consumerFetchMaxWaitMs: 200 }
 
 export const clockSkew: Condition = {
   name: 'clockSkew',
+  isFault: true,
   kind: 'bounded',
   runtimes: ['entry'],
   // Brokers refuse a timestamp that is more than an hour ahead.

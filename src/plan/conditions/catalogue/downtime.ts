@@ -29,6 +29,7 @@ const BEFORE_COMMIT = { on: { kind: 'injection-point', name: 'before OffsetCommi
 
 export const downtime: Condition = {
   name: 'downtime',
+  isFault: true,
   kind: 'bounded',
   runtimes: ['entry'],
   scale: { unit: 'ms', least: SECOND, most: 8 * DAY, limit: 365 * DAY },

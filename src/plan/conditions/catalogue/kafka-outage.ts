@@ -16,6 +16,7 @@ const inRealTime = { command: 15 * SECOND, client: 10 * SECOND }
 
 export const kafkaOutage: Condition = {
   name: 'kafkaOutage',
+  isFault: true,
   kind: 'bounded',
   runtimes: ['entry', 'command', 'client'],
   // Three minutes exceed the default `delivery.timeout.ms` of the Java producer, and the retries of kafkajs.

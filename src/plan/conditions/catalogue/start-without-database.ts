@@ -8,6 +8,7 @@ import { SECOND } from '../units.ts'
 
 export const startWithoutDatabase: Condition = {
   name: 'startWithoutDatabase',
+  isFault: true,
   kind: 'always',
   runtimes: ['entry', 'command'],
   scale: { unit: 'ms', least: SECOND, most: 15 * SECOND, inRealTime: { command: 3 * SECOND } },

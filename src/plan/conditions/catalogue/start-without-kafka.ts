@@ -6,6 +6,7 @@ import { SECOND } from '../units.ts'
 
 export const startWithoutKafka: Condition = {
   name: 'startWithoutKafka',
+  isFault: true,
   kind: 'always',
   runtimes: ['entry', 'command'],
   scale: { unit: 'ms', least: SECOND, most: 15 * SECOND, inRealTime: { command: 3 * SECOND } },

@@ -49,7 +49,7 @@ it('does not blame a service when kafkajs keeps a connection that has gone silen
 
 it('does not blame a service for a silent connection beside an expected failure', LONG, async () => {
   const check = () => [{ anomaly: 'old-bug', title: 'The bills lack a tax.' }]
-  const expectedFailures = [{ anomaly: 'old-bug', message: 'lack a tax', reason: 'SHOP-7' }]
+  const expectedFailures = [{ anomaly: 'old-bug', message: 'lack a tax', needsFault: false, reason: 'SHOP-7' }]
   // A service with a check always waits for late work.
   const { verdict, findings, expected } = await runSilenced({ check, expectedFailures }, 800_000_000)
   expect(findings).toMatchObject([{ anomaly: 'no-progress', status: 'known' }])

@@ -21,8 +21,6 @@ import {
   whyInapplicable,
   WITHOUT_FAULTS,
 } from './condition-runs.ts'
-import { maxExperimentsOfRun } from '../planned-sweep.ts'
-import { requestFor } from '../sweep-failures.ts'
 import { RiskProbes } from './risk-probes.ts'
 
 /** No probe begins once all runs under conditions have taken this fraction of the time of the other experiments. */
@@ -31,8 +29,6 @@ const RISK_TIME_FRACTION = 0.5
 const MIN_RISK_MS = 30_000
 /** The size of a padded record that no service can reject as too large. */
 const SMALL_RECORD_BYTES = 200
-/** As many as the first run of a sweep has experiments. */
-const FAULT_FREE_BATCHES = maxExperimentsOfRun(0)
 
 export class SweepConditions {
   /** Whether the runs within the bounds were put off until the first tier (the likeliest experiments) has ended. */
@@ -69,16 +65,6 @@ export class SweepConditions {
     }
     if (options.scenario === undefined && scheduler.shard.index === 0)
       await this.runRequired(this.plan.ofInput.map(planned => ({ ...planned, instances: service.instances })))
-  }
-
-  /** The runs of a sweep mix their faults. Only one without any shows whether an expected failure needs them. */
-  async runForExpectedFailures(): Promise<void> {
-    const { definition, instances } = this.service
-    if (!definition.expectedFailures?.some(({ needsFault }) => needsFault !== false)) return
-    const experiments = Array.from({ length: FAULT_FREE_BATCHES }, () => [])
-    const { scheduler, start, check } = this.sweep
-    // A campaign that is out of time still needs this run for its verdict.
-    if ((scheduler.limit ?? 'time') === 'time') await check(await start(requestFor({ experiments, instances })))
   }
 
   /** Conditions that the user has named apply to the experiments, so a sweep without experiments needs an extra run. */
