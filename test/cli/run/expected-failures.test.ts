@@ -197,7 +197,7 @@ it('fails the token of real processes if its accepted failure also occurs withou
     instances: 1,
     experiments: [[{ fault: 'kill', point: 'after OffsetCommit' } as const]],
   }
-  const { code, text } = await printed('replay', experimentToken(pinned, false), '--config', 'trial.config.mjs')
+  const { code, text } = await printed('replay', experimentToken(pinned), '--config', 'trial.config.mjs')
   expect(code, text).toBe(1)
   expect(text).toContain('FAIL odd')
 })
