@@ -3,10 +3,9 @@
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, expect } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../src/base/package-folder.ts'
 import { emptyFolder, removeFolders } from './cli/run-cli.ts'
-import { oneIn } from './long.ts'
 
 afterAll(removeFolders)
 
@@ -34,7 +33,7 @@ function isSimulated(path: string): boolean {
   return path !== 'src/planted.ts' && !path.includes('/generated/') && !REAL.some(start => path.startsWith(start))
 }
 
-oneIn(2).each(['export const now = Date.now()', "export { setTimeout } from 'node:timers/promises'"])(
+it.each(['export const now = Date.now()', "export { setTimeout } from 'node:timers/promises'"])(
   'rejects `%s` in each folder of simulated code',
   code => {
     const sources = ['src', 'checkers', 'workloads', 'reports/trace'].flatMap(top =>

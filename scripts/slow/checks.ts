@@ -84,7 +84,7 @@ const ADD_ONS = '@confluentinc/kafka-javascript@1.9.1 node-rdkafka@3.6.1'
 
 const SCRIPTS: readonly Check[] = [
   withNewSeed(script('new-seed-short', 'test')),
-  withNewSeed(script('new-seed-guards', 'test:guards', ...DATABASES, 'namespaces')),
+  withNewSeed(script('new-seed-guards', 'test:guards', ...DATABASES, 'namespaces', 'openssl')),
   e2e('kraft', 'campaign'),
   e2e('zookeeper', 'campaign --metadata zookeeper'),
   e2e('known-issues', 'known-issues'),

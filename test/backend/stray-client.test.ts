@@ -8,7 +8,6 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import { NIGHTLY, oneIn } from '../long.ts'
 import { drawn } from '../plan/fixture.ts'
 
 const KNOWN = { topic: 'a', topicId: 'AAAAAAAAAAAAAAAAAAAAAw' }
@@ -51,7 +50,7 @@ it('an error counts at any level of a response', () => {
   expect([hasError(response(0)), hasError(response(3))]).toEqual([false, true])
 })
 
-oneIn(4, NIGHTLY).each([
+it.each([
   ['produce-consume', NEWEST_REVISION],
   ['copy-exactly-once', WITHOUT_EXACT_RESPONSES],
   ['rebalance', NEWEST_REVISION],

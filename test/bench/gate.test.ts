@@ -8,7 +8,7 @@ import { PULL_REQUEST, versionOf } from '../../bench/gate/campaign.ts'
 import { FOLDER, type Program } from '../../bench/gate/program.ts'
 import { isRight, summaryOf } from '../../bench/gate/score.ts'
 import { PACKAGE } from '../../src/base/package-folder.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'bench-gate-'))
 afterAll(() => rmSync(out, { recursive: true }))
@@ -55,7 +55,7 @@ it('has the flag and the seed that the workflow gives a pull request', () => {
   expect(workflow).toContain(`github.run_id || '${PULL_REQUEST.seed}' }}`)
 })
 
-it('runs a campaign once, and does not take the result of another build', NIGHTLY, () => {
+it('runs a campaign once, and does not take the result of another build', LONG, () => {
   const command = '--import ./scripts/run-typescript.mjs bench/gate.ts --only settings --out'.split(' ')
   const gate = (...flags: string[]): string =>
     spawnSync(process.execPath, [...command, out, ...flags], { cwd: PACKAGE, encoding: 'utf8' }).stdout

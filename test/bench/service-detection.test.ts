@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, expect, test } from 'vitest'
 import { PACKAGE } from '../../src/base/package-folder.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'detect-services-'))
 afterAll(() => rmSync(out, { recursive: true }))
@@ -15,7 +15,7 @@ const COMMAND = '--import ./scripts/run-typescript.mjs bench/service-detection.t
 const detect = (...flags: string[]) =>
   promisify(execFile)(process.execPath, [...COMMAND.split(' '), '--out', out, ...flags], { cwd: PACKAGE })
 
-test('a service is measured once, and the token of its failure is kept', NIGHTLY, async () => {
+test('a service is measured once, and the token of its failure is kept', LONG, async () => {
   const { stdout } = await detect()
   expect(stdout).toMatch(/^balance-beside-ledger +\d+ +\d+ +failure wrong-state/m)
   expect((await detect()).stdout).toBe(stdout)

@@ -8,7 +8,7 @@ import type { CampaignRisk } from '../../src/campaign/campaign-risks.ts'
 import { nameOfFault } from '../../src/plan/sweep/sweep-table.ts'
 import { folderWith } from '../cli/project-folder.ts'
 import { ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { GUARD } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -71,7 +71,7 @@ it.each([
   ['a service', BILLING, ['--seeds', '2', '--faults', 'kill', '--no-risks'], 'faults'],
   ['a service with a risk', NOTICES, ['--seeds', '1', '--faults', 'refuse', '--conditions', 'none'], 'faults'],
   ['the cluster', {}, ['--defect', 'KAFKA-13790', '--seeds', '300', '-x', '1'], 'workloads'],
-] as const)('the page of %s passes nothing that has failed or led to a risk', LONG, async (_, files, flags, table) => {
+] as const)('the page of %s passes nothing that has failed or led to a risk', GUARD, async (_, files, flags, table) => {
   const cwd = folderWith(files)
   const seed = `tables${process.env['TEST_SEED'] ?? ''}`
   const common = ['--seed', seed, '--jobs', '1', '--no-shrink', '--no-report', '--reporter', 'json,html=page.html']

@@ -16,7 +16,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { unfiredFaults } from '../../src/trial/pins/unfired-faults.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import { LONG, NIGHTLY, oneIn } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 
 const row = (id: string): GuaranteeRow => GUARANTEE_ROWS.find(one => one.id === id)!
 /** A safe row with its control and one random trial. */
@@ -67,19 +67,18 @@ describe.each(['kraft', 'zookeeper'] as const)('the stored plans of %s', mode =>
   const rows = rowsToRun([], false, mode).filter(({ lacks }) => lacks === undefined)
   const safe = rows.filter(({ without }) => without !== undefined)
   const unsafe = rows.filter(one => !safe.includes(one))
-  const some = oneIn(rows.length, mode === 'kraft' ? LONG : NIGHTLY)
 
   it('are one for each row, and each safe row faces the plans of unsafe rows', () => {
     expect(new Set(plans.keys())).toEqual(new Set(rows.map(({ id }) => id)))
     for (const { faces } of safe) expect(unsafe.map(({ id }) => id)).toEqual(expect.arrayContaining([...faces!]))
   })
 
-  oneIn(unsafe.length, NIGHTLY).each(unsafe)('show the anomaly of $id without a search', async asked => {
+  it.each(unsafe)('show the anomaly of $id without a search', LONG, async asked => {
     const outcome = await outcomeOf({ ...asked, onlyByLossyCrash: false }, { maxSearchTrials: 0 })
     expect(outcome).toMatchObject({ verdict: 'witnessed', source: 'stored', totals: { trials: 1 } })
   })
 
-  some.each(safe)('pass with the mechanism of $id, and fail without it', async asked => {
+  it.each(safe)('pass with the mechanism of $id, and fail without it', LONG, async asked => {
     const plan = plans.get(asked.id)!
     expect(withMechanism(plan, asked)).toEqual(plan)
     expect(withoutMechanism(plan, asked)).toMatchObject({ faults: plan.faults, operations: plan.operations })
@@ -91,7 +90,7 @@ describe.each(['kraft', 'zookeeper'] as const)('the stored plans of %s', mode =>
     expect(asked.without!.witnesses).toContain(witness!.finding.anomaly)
   })
 
-  it.each(safe)('let $id hold against the faults of its neighbours', NIGHTLY, async asked => {
+  it.each(safe)('let $id hold against the faults of its neighbours', LONG, async asked => {
     const outcome = await outcomeOf(asked, { baseSeed: '1' })
     expect(outcome).toMatchObject({ verdict: 'holds', source: 'stored', faced: asked.faces })
   })
@@ -100,7 +99,7 @@ describe.each(['kraft', 'zookeeper'] as const)('the stored plans of %s', mode =>
 describe('a row whose stored plan does not fail', LONG, () => {
   const withoutFaults = (id: string) => new Map([[id, { ...storedPlans('kraft').get(id)!, faults: [] }]])
 
-  it('searches for a counterexample', NIGHTLY, async () => {
+  it('searches for a counterexample', async () => {
     const outcome = await outcomeOf(row('retries-duplicates'), { plans: withoutFaults('retries-duplicates') })
     expect(outcome).toMatchObject({ verdict: 'witnessed', source: 'searched', witness: { after: { faults: 1 } } })
   })
@@ -113,7 +112,7 @@ describe('a row whose stored plan does not fail', LONG, () => {
 })
 
 describe('a row', () => {
-  it('is witnessed by a small counterexample with a token', NIGHTLY, async () => {
+  it('is witnessed by a small counterexample with a token', LONG, async () => {
     const { verdict, witness, totals } = await outcomeOf(row('acks-0'), { isFresh: true })
     expect(verdict).toBe('witnessed')
     expect(witness!.token).toMatch(/^t6/)
@@ -138,20 +137,20 @@ describe('a row', () => {
     expect(outcome).toMatchObject({ verdict: 'broken', faced: ['retries-duplicates'], totals: { trials: 1 } })
   })
 
-  it('that holds is unproven when it never reached what it must', LONG, async () => {
+  it('that holds is unproven when it never reached what it must', GUARD, async () => {
     const { verdict, missedMarks } = await outcomeOf({ ...quick, marks: ['no-such-mark'] }, { isFresh: true })
     expect(missedMarks).toContain('no-such-mark')
     expect(verdict).toBe('unproven')
   })
 
-  it('that holds is unproven when it is interrupted before its least number of trials', LONG, async () => {
+  it('that holds is unproven when it is interrupted before its least number of trials', GUARD, async () => {
     const interrupt = new AbortController()
     const options = { signal: interrupt.signal, onRun: () => interrupt.abort() }
     const { verdict, totals } = await outcomeOf({ ...row('idempotent'), marks: [] }, options)
     expect([verdict, totals.trials]).toEqual(['unproven', 1])
   })
 
-  it('that holds gets more trials while there is time', NIGHTLY, async () => {
+  it('that holds gets more trials while there is time', LONG, async () => {
     const interrupt = new AbortController()
     let first: RowOutcome | undefined
     const onRow = (outcome: RowOutcome): void => void (first = outcome)
@@ -214,7 +213,7 @@ describe('in ZooKeeper mode', () => {
     })
   })
 
-  it('one power failure loses an acknowledged record, which the same faults do not with KRaft', NIGHTLY, async () => {
+  it('one power failure loses an acknowledged record, which the same faults do not with KRaft', LONG, async () => {
     const asked = zookeeperRow('last-replica-standing')
     const { verdict, witness } = await outcomeOf(asked)
     expect(verdict).toBe('witnessed')

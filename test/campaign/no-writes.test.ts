@@ -11,7 +11,7 @@ import { runTrials } from '../../src/api/vitest/index.ts'
 import { offsets } from '../../workloads/offsets.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, oneIn } from '../long.ts'
+import { GUARD } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -24,7 +24,7 @@ function exitCodeOf(...results: readonly TrialResult[]): ExitCode {
   return tally.exitCode(false)
 }
 
-oneIn(2).each(['acks-1', 'acks-0'] as const)('is unknown only if brokers refuse every write, with %s', profile => {
+it.each(['acks-1', 'acks-0'] as const)('is unknown only if brokers refuse every write, with %s', GUARD, profile => {
   const options = { ...DEFAULT_GENERATE_OPTIONS, profile, families: [], operations: 10, chaosMs: 600 }
   const plan = generatePlan('s', options, produceConsume)
   const topics = plan.topics.map(topic => ({ ...topic, configs: { ...topic.configs, 'max.message.bytes': '1' } }))
@@ -34,7 +34,7 @@ oneIn(2).each(['acks-1', 'acks-0'] as const)('is unknown only if brokers refuse 
   expect(exitCodeOf(refused, runPlan(plan, produceConsume))).toBe(ExitCode.Valid)
 })
 
-it('is unknown in the command line and in runTrials', LONG, async () => {
+it('is unknown in the command line and in runTrials', GUARD, async () => {
   // The only operation of this seed is a fetch.
   const args = 'run offsets --seed a --seeds 1 --ops 1 --faults none --jobs 1 --reporter json'.split(' ')
   const { code, stdout } = await trial(emptyFolder(), ...args)

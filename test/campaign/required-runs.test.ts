@@ -11,7 +11,7 @@ import { MergedFiles } from '../../src/campaign/merge-files.ts'
 import { type TrialSummary, withoutResult } from '../../src/campaign/subjects/trial-summary.ts'
 import { defineWorkload } from '../../src/index.ts'
 import { emptyFolder, ENTRY, removeFolders, trial as cli } from '../cli/run-cli.ts'
-import { LONG, variants } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -57,7 +57,7 @@ it.each(CASES)('the merge of a campaign in which %s', (_, ended, changes, passes
   expect(merged.missing).toEqual(passes ? [] : [expect.stringContaining('required runs of orders')])
 })
 
-it('a test does not pass on the one trial that its time allows', LONG, async () => {
+it('a test does not pass on the one trial that its time allows', GUARD, async () => {
   const workload = defineWorkload({
     name: 'writer',
     topics: [{ name: 'orders', partitions: 1 }],
@@ -67,12 +67,12 @@ it('a test does not pass on the one trial that its time allows', LONG, async () 
   await expect(runTrials({ ...options, time: '1ms' })).rejects.toThrow('required runs of writer')
 })
 
-variants.each([
+it.each([
   [['--seeds', '1'], '99 of the usual 100 trials (raise --seeds)'],
   [['--seeds', '2', '--shard', '1/2'], 'the trials of other shards (--shard)'],
   [['--seeds', '1', '--faults', 'network'], 'the faults that you did not name'],
   [['--seeds', '1', '--scenario', 'no fault'], 'the faults that you did not name'],
-])('the pass of a workload without a sweep says that %j has shortened it', async (flags, gap) => {
+])('the pass of a workload without a sweep says that %j has shortened it', LONG, async (flags, gap) => {
   const cwd = emptyFolder()
   writeFileSync(
     join(cwd, 'trial.config.mjs'),

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { encodeToken } from '../../src/stored/tokens/token.ts'
 import { SMALL } from '../plan/fixture.ts'
-import { LONG, shares } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { type Outcome, emptyFolder, filesIn, removeFolders, trial, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -318,19 +318,19 @@ function expectRefused({ says, hint, files = {} }: Case, { code, stdout, stderr 
   expect(filesIn(cwd)).toEqual(Object.keys(files).sort())
 }
 
-for (const [names, options] of shares(Object.keys(CASES), 5))
-  describe('the command line refuses', options, () => {
-    let folders: readonly string[] = []
-    let outcomes: readonly Outcome[] = []
-    beforeAll(async () => {
-      folders = names.map(name => folderOf(CASES[name]!))
-      outcomes = await trials(names.map((name, index) => ({ cwd: folders[index]!, args: CASES[name]!.args })))
-    })
-
-    it.each(names.map((name, index) => [name, index] as const))('%s', (name, index) => {
-      expectRefused(CASES[name]!, outcomes[index]!, folders[index]!)
-    })
+describe('the command line refuses', GUARD, () => {
+  const names = Object.keys(CASES)
+  let folders: readonly string[] = []
+  let outcomes: readonly Outcome[] = []
+  beforeAll(async () => {
+    folders = names.map(name => folderOf(CASES[name]!))
+    outcomes = await trials(names.map((name, index) => ({ cwd: folders[index]!, args: CASES[name]!.args })))
   })
+
+  it.each(names.map((name, index) => [name, index] as const))('%s', (name, index) => {
+    expectRefused(CASES[name]!, outcomes[index]!, folders[index]!)
+  })
+})
 
 describe('the command line refuses', () => {
   // Repeats some cases in separate processes, with real exit codes and streams.

@@ -3,7 +3,7 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { conditionsOf } from '../../src/plan/conditions/named-conditions.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { emptyFolder, MAIN, paste, removeFolders, trial, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -40,7 +40,7 @@ describe('trial client', () => {
     expect((await trials(lines.map(args => ({ cwd, args })))).map(({ code }) => code)).toEqual(lines.map(() => 64))
   })
 
-  it('has no verdict for a program that ends at once', LONG, async () => {
+  it('has no verdict for a program that ends at once', GUARD, async () => {
     expect((await trial(emptyFolder(), 'client', '--consumer', 'node -e 0 --')).code).toBe(2)
   })
 
@@ -49,13 +49,13 @@ describe('trial client', () => {
     expect(await trial(project(), 'client', ...programs, '--faults', 'none')).toMatchObject({ code: 0 })
   })
 
-  it('does not pass if its time ends before its last experiment', LONG, async () => {
+  it('does not pass if its time ends before its last experiment', GUARD, async () => {
     const flags = ['--producer', 'node main.mjs producer', '--faults', 'delay,move-leader', '--time', '1ms']
     const { code, stdout } = await trial(project(), 'client', ...flags)
     expect([code, stdout]).toEqual([4, expect.stringMatching(/^unknown: --time /m)])
   })
 
-  it('passes a consumer under all conditions that exits when its retries run out', NIGHTLY, async () => {
+  it('passes a consumer under all conditions that exits when its retries run out', LONG, async () => {
     const exits = ADAPTER.replace('if (!payload.restart) process', 'process')
     const all = 'backlog=300,kafkaOutage=10s,transactionMarkers,offsetGaps,logStartOffset,abortedRecords'
     expect(await aimed(project(exits), '--conditions', all)).toMatchObject({
@@ -74,7 +74,7 @@ describe('trial client', () => {
     ],
   ])(
     'finds a mistake that needs %s, and keeps the condition in its token',
-    NIGHTLY,
+    LONG,
     async (condition, anomaly, ...edit) => {
       const folder = project(ADAPTER.replace(...edit))
       const {
@@ -87,7 +87,7 @@ describe('trial client', () => {
     },
   )
 
-  it('counts only the calls that the consumer reports', NIGHTLY, async () => {
+  it('counts only the calls that the consumer reports', LONG, async () => {
     expect(await aimed(project(), '--calls', 'resume,subscribe')).toMatchObject({
       exitCode: 0,
       cases: [{}, { name: 'call resume' }],

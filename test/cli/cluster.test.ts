@@ -7,7 +7,7 @@ import type { ClusterReport } from '../../reports/cluster/cluster-report.ts'
 import { verdictOf } from '../../reports/cluster/cluster-verdict.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { exitCodeOfOutcome } from '../../src/base/outcome.ts'
-import { LONG } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { emptyFolder, filesIn, type Outcome, removeFolders, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -86,7 +86,7 @@ describe('on one node', LONG, () => {
     expect(reportIn('r.json').rows).toEqual(reportIn('met.json').rows)
   })
 
-  it('links each bad cell to a report and a token, and shows no secret', async () => {
+  it('links each bad cell to a report and a token, and shows no secret', GUARD, async () => {
     const { stdout, stderr } = outcomes[0]!
     const report = reportIn('r.json')
     const cells = report.rows.flatMap(row => row.cells)

@@ -12,7 +12,7 @@ import { MatrixTable } from '../../src/cli/guarantees/print-matrix.ts'
 import { RowProgress } from '../../src/cli/guarantees/row-progress.ts'
 import { issuesNote } from '../../src/cli/guarantees/table-notes.ts'
 import { storedPlans } from '../../src/campaign/stored-plans.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { emptyFolder, MAIN, paste, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -132,7 +132,7 @@ it('shows each new phase at once, and time left only when the rows are done', ()
   ])
 })
 
-it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', NIGHTLY, async flag => {
+it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', LONG, async flag => {
   const cwd = emptyFolder()
   const [{ plan, witness }] = JSON.parse(
     (await trial(cwd, 'guarantees', '--row', 'acks-1', flag, '--reporter', 'json')).stdout,
@@ -141,7 +141,7 @@ it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', NI
   expect(JSON.parse(readFileSync(join(cwd, dirname(witness.report), 'report.json'), 'utf8'))).toHaveProperty('whatIf')
 })
 
-it('writes a page that links to the witness, and prints a command that replays it', NIGHTLY, async () => {
+it('writes a page that links to the witness, and prints a command that replays it', LONG, async () => {
   const cwd = emptyFolder()
   const { code, stdout } = await paste(cwd, `CI= node '${MAIN}' guarantees --row acks-1 --reporter json=results.json`)
   const { page, met, rows } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8'))
@@ -167,7 +167,7 @@ it('writes a page that links to the witness, and prints a command that replays i
   })
 })
 
-it('prints a command in CI that works on another machine', NIGHTLY, async () => {
+it('prints a command in CI that works on another machine', LONG, async () => {
   const { stdout } = await paste(emptyFolder(), `CI=true node '${MAIN}' guarantees --row acks-1`)
   const command = /^ {2}replay +(.*)/m.exec(stdout)![1]!
   expect(await paste(emptyFolder(), `XDG_CACHE_HOME='${emptyFolder()}' ${command}`)).toMatchObject({ code: 1 })

@@ -9,7 +9,7 @@ import { TrialError } from '../../src/base/trial-error.ts'
 import { CliOutput, finalExitCode } from '../../src/cli/output.ts'
 import { openReporters } from '../../src/cli/reporters/reporter-option.ts'
 import { addSecret, forgetSecrets } from '../../src/base/secrets/secrets.ts'
-import { LONG } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { problemsOfMarkup } from '../reports/well-formed.ts'
 import { emptyFolder, inShell, removeFolders, trial } from './run-cli.ts'
 
@@ -139,7 +139,7 @@ describe('the outcome of', () => {
     expectToShow(9, reportsIn(cwd))
   })
 
-  it('serve has no verdict on a command that was interrupted', LONG, async () => {
+  it('serve has no verdict on a command that was interrupted', GUARD, async () => {
     const line = `trial serve --port 0 --reporter json -- sh -c 'trap "" INT; kill -INT $PPID; sleep 1; exit 9'`
     expect(JSON.parse((await inShell(emptyFolder(), line)).stdout)).toMatchObject({ verdict: 'unknown', exitCode: 9 })
   })

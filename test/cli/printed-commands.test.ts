@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { emptyFolder, type Outcome, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { installedProject } from './project-folder.ts'
 
 afterAll(removeFolders)
@@ -58,7 +58,7 @@ describe('in a project', LONG, () => {
     )
   })
 
-  it('so is a shrunk plan file, and a report tells its command from another folder', NIGHTLY, async () => {
+  it('so is a shrunk plan file, and a report tells its command from another folder', async () => {
     const plan = `${folderOf(found)}/repro.trial.json`
     const shrunk = await paste(
       cwd,
@@ -95,7 +95,7 @@ describe('in a project', LONG, () => {
 describe.each([
   ['Vitest', 'speaker.test.js', "import { test } from 'vitest'", 'npx vitest run'],
   ['node:test', 'speaker.test.js', "import { test } from 'node:test'", 'node --test --test-reporter=spec'],
-])('in a suite of %s', LONG, (runner, file, imports, start) => {
+])('in a suite of %s', LONG, (_, file, imports, start) => {
   const write = (cwd: string, word: string, options = ''): void => {
     writeFileSync(join(cwd, 'speaker.js'), speakerConfig(word, 'kafka-trial'))
     writeFileSync(
@@ -137,7 +137,7 @@ describe.each([
     expect(await run(clone, lineOf('replay'))).toMatchObject({ code: 0, text: expect.stringContaining('PASS speaker') })
   })
 
-  it('the commands for a run work after it', runner === 'Vitest' ? NIGHTLY : {}, async () => {
+  it('the commands for a run work after it', async () => {
     expect(await run(cwd, 'npx trial trace latest')).toMatchObject({ code: 0 })
     expect(await run(cwd, 'npx trial why latest')).toMatchObject({ text: expect.stringContaining('speaker was wrong') })
     expect(await run(cwd, 'npx trial replay latest --step')).toMatchObject({ code: 64 })
@@ -162,7 +162,7 @@ it('the command that resumes a campaign names its folder', LONG, async () => {
 })
 
 describe('in a clone', () => {
-  it('a plan of the corpus is run again by its command, whatever its seed and its path', NIGHTLY, async () => {
+  it('a plan of the corpus is run again by its command, whatever its seed and its path', LONG, async () => {
     const cwd = join(emptyFolder(), 'a folder')
     mkdirSync(cwd)
     copyFileSync(join(ROOT, 'test/corpus/kafka-20031-producer-id-twice.trial.json'), join(cwd, "it's lost.trial.json"))
@@ -191,7 +191,7 @@ describe('in a clone', () => {
     },
   )
 
-  it('help, hints and explanations name commands that exist', NIGHTLY, async () => {
+  it('help, hints and explanations name commands that exist', LONG, async () => {
     const cwd = emptyFolder()
     const help = await trial(cwd, 'run', '--help')
     const wrong = await trial(cwd, 'explain', 'nothing-like-it')

@@ -13,7 +13,7 @@ import { topicsIn } from '../../src/init/project/source-topics.ts'
 import { resolveService } from '../../src/service/definition/resolve-service.ts'
 import { noRequestedTopics } from '../../src/service/hosting/traffic/requested-topics.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, CONSUMER, installed, observed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
@@ -113,10 +113,10 @@ it('stays with the program of `npm start`, which skips most records as duplicate
   expect(configIn(cwd)).not.toContain('dead-letter')
 })
 
-variants.each([
+it.each([
   ['old', 'Date.now() - flushedAt > 20000'],
   ['full', 'buffer.length >= 7'],
-])('learns the fields that a service reads only when a record finds its buffer %s', async (_, isDue) => {
+])('learns the fields that a service reads only when a record finds its buffer %s', LONG, async (_, isDue) => {
   const handler = `buffer.push(message.value)
     if (!(${isDue})) return
     flushedAt = Date.now()

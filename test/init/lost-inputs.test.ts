@@ -3,7 +3,7 @@ import { afterAll, expect, it } from 'vitest'
 import type { Draft } from '../../src/init/draft.ts'
 import { lostInputs } from '../../src/init/lost-inputs.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { NIGHTLY, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, installed, observed, program } from './projects.ts'
 
 afterAll(removeFolders)
@@ -23,7 +23,7 @@ it.each([
   expect(lostInputs(draft, observed({ records, isStuck: false })).map(({ id }) => id)).toEqual(lost)
 })
 
-it('finishes the config of a service that drops its second record, with the mode of --metadata', NIGHTLY, async () => {
+it('finishes the config of a service that drops its second record, with the mode of --metadata', LONG, async () => {
   const handler = "if (++seen !== 2) await fetch('http://labels.example/', { method: 'POST', body: record.id })"
   const cwd = installed({ 'main.js': program({ before: 'let seen = 0', handler }), 'parcel.json': '{ "id": "p-17" }' })
   const { code, stdout, stderr } = await trial(
@@ -40,7 +40,7 @@ it('finishes the config of a service that drops its second record, with the mode
   expect(configIn(cwd)).not.toMatch(/unfinished|checked: false|To decide/)
 })
 
-variants.each(['++seen % 9 !== 0', '++seen % 3 === 1'])('reports a loss among two samples, if %s', async isHandled => {
+it.each(['++seen % 9 !== 0', '++seen % 3 === 1'])('reports a loss among two samples, if %s', LONG, async isHandled => {
   const handler = `if (${isHandled}) await fetch('http://labels.example/', { method: 'POST', body: record.id })`
   const samples = '{ "id": "p-17", "size": "small" }\n{ "id": "p-18", "size": "large" }'
   const cwd = installed({ 'main.js': program({ before: 'let seen = 0', handler }), 'parcels.jsonl': samples })

@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import type { Diagnosis } from '../../src/init/doctor/diagnose.ts'
 import { withLinesAccepted } from '../../src/init/proposed-lines.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY, variants } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { configIn, type Files, installed, program, proposedIn } from './projects.ts'
 
 afterAll(removeFolders)
@@ -62,23 +62,19 @@ const outbox = (everyMs: number, more = ''): Files => ({
 
 const RELAYED = "'topic accepted': { delivery: 'at-least-once' }"
 
-it(
-  'finishes the config of an outbox that deletes its rows, which then passes a crash of its relay',
-  NIGHTLY,
-  async () => {
-    const cwd = installed(outbox(1_000))
-    const init = await trial(cwd, 'init')
-    expect([init.code, configIn(cwd)], init.stdout).toEqual([
-      0,
-      expect.stringContaining("writes: [{ name: 'accepted' }]"),
-    ])
-    expect(configIn(cwd)).toContain(RELAYED)
-    const run = await trial(cwd, ...ONE_TRIAL, '--scenario', 'kill after Produce accepted')
-    expect(run.code, run.stdout + run.stderr).toBe(0)
-  },
-)
+it('finishes the config of an outbox that deletes its rows, which then passes a crash of its relay', LONG, async () => {
+  const cwd = installed(outbox(1_000))
+  const init = await trial(cwd, 'init')
+  expect([init.code, configIn(cwd)], init.stdout).toEqual([
+    0,
+    expect.stringContaining("writes: [{ name: 'accepted' }]"),
+  ])
+  expect(configIn(cwd)).toContain(RELAYED)
+  const run = await trial(cwd, ...ONE_TRIAL, '--scenario', 'kill after Produce accepted')
+  expect(run.code, run.stdout + run.stderr).toBe(0)
+})
 
-it('writes `delivery` once for the relay of a real process', NIGHTLY, async () => {
+it('writes `delivery` once for the relay of a real process', LONG, async () => {
   const cwd = installed(outbox(1_000))
   const { code, stdout } = await trial(cwd, 'init', '--', 'node', 'main.js')
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringContaining(RELAYED)])
@@ -94,20 +90,16 @@ const HIDING = [
   "'table quotas': { role: 'bookkeeping' }",
 ]
 
-it(
-  'waits for a slow relay, and proposes the lines of a finding and of an unknown verdict together',
-  NIGHTLY,
-  async () => {
-    const cwd = installed(UNTIDY)
-    const { code, stdout } = await trial(cwd, 'init')
-    expect([code, proposedIn(cwd).toSorted()], stdout).toEqual([2, HIDING])
-    expect(configIn(cwd)).toContain(RELAYED)
-    const file = join(cwd, 'trial.config.ts')
-    writeFileSync(file, withLinesAccepted(readFileSync(file, 'utf8')))
-    const after = await doctor(cwd)
-    expect([after.code, after.proposals]).toEqual([0, undefined])
-  },
-)
+it('waits for a slow relay, and proposes the lines of a finding and of an unknown verdict together', LONG, async () => {
+  const cwd = installed(UNTIDY)
+  const { code, stdout } = await trial(cwd, 'init')
+  expect([code, proposedIn(cwd).toSorted()], stdout).toEqual([2, HIDING])
+  expect(configIn(cwd)).toContain(RELAYED)
+  const file = join(cwd, 'trial.config.ts')
+  writeFileSync(file, withLinesAccepted(readFileSync(file, 'utf8')))
+  const after = await doctor(cwd)
+  expect([after.code, after.proposals]).toEqual([0, undefined])
+})
 
 it('proposes the same lines for a config that was written by hand', LONG, async () => {
   const cwd = installed({ ...UNTIDY, ...configWith("entry: './main.js', postgres: { migrations: './schema.sql' }") })
@@ -133,8 +125,9 @@ const charges = (url: string, fields: string, before = ''): Files => ({
   ),
 })
 
-variants.each(["envFile: '.env.example'", "env: { PAYMENTS_URL: 'http://localhost:4000' }"])(
+it.each(["envFile: '.env.example'", "env: { PAYMENTS_URL: 'http://localhost:4000' }"])(
   'responds to the calls to a local API: %s',
+  LONG,
   async fields => {
     const cwd = installed(charges('process.env.PAYMENTS_URL', `entry: './main.js', ${fields}`))
     expect(await doctor(cwd)).toMatchObject({ code: 0 })
@@ -156,7 +149,7 @@ it("leaves a local URL to the service's own server", LONG, async () => {
   expect([code, stdout]).toEqual([0, expect.stringContaining('host pay.example')])
 })
 
-it('passes no service whose own server a stub has stood in for', LONG, async () => {
+it('passes no service whose own server a stub has stood in for', GUARD, async () => {
   const server = `const warmUp = fetch(process.env.PAYMENTS_URL).catch(() => {})
     warmUp.then(() => require('node:http').createServer((_, response) => response.end()).listen(8081))`
   const run = (env: string) => {
@@ -183,7 +176,7 @@ it('lets no stub take the place of another program of the trial', LONG, async ()
 
 for (const [start, tier] of [
   ["entry: './main.js'", LONG],
-  ["command: ['node', 'main.js'], isolate: true", NIGHTLY],
+  ["command: ['node', 'main.js'], isolate: true", LONG],
 ] as const)
   it(`names a refused connection, and does not blame the payload: ${start}`, tier, async () => {
     const cwd = installed(charges("'http://localhost:4000'", start))

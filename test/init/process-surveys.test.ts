@@ -10,7 +10,7 @@ import { lastTopics } from '../../src/trial/process/survey-last-topics.ts'
 import { SURVEY_CRASHES } from '../../src/trial/process/wait-limits.ts'
 import { asExamination } from '../../src/init/doctor/examine.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, installed, observed, program } from './projects.ts'
 import { newServiceState, serviceRecordOf } from '../service/records.ts'
 
@@ -78,7 +78,7 @@ const sorter = (then = ''): string =>
     handler: `await producer.send({ topic: 'sorted', messages: [{ value: message.value }] }); ${then}`,
   })
 
-it('checks the topic of a program that only prints, and says that no fault has hit it', NIGHTLY, async () => {
+it('checks the topic of a program that only prints, and says that no fault has hit it', LONG, async () => {
   const printer = program({ brokers, topics: "['sorted']", handler: 'console.log(record)' })
   const cwd = installed({
     'sorter.js': sorter(),
@@ -105,7 +105,7 @@ it('checks the topic of a program that only prints, and says that no fault has h
   expect(JSON.parse(run.stdout).passes, run.stderr).toMatchObject([{ programsWithoutFaults: ['printer'] }])
 })
 
-it('ends a crash loop after a few crashes, although the service writes before each', NIGHTLY, async () => {
+it('ends a crash loop after a few crashes, although the service writes before each', LONG, async () => {
   const crashes = join(installed({}), 'crashes')
   const cwd = installed({
     'main.js': program({
@@ -124,7 +124,7 @@ it('ends a crash loop after a few crashes, although the service writes before ea
   expect(readFileSync(crashes).length).toBeLessThanOrEqual(SURVEY_CRASHES + 1)
 })
 
-it('finishes the config of a process that also reads its dead-letter topic', NIGHTLY, async () => {
+it('finishes the config of a process that also reads its dead-letter topic', LONG, async () => {
   const main = sorter().replace("['parcels']", "['parcels', 'parcels.DLT']")
   const cwd = installed({ 'main.js': main, 'parcel.json': '{ "id": "p-17" }' })
   const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcel.json', '--', 'node', 'main.js')
@@ -132,7 +132,7 @@ it('finishes the config of a process that also reads its dead-letter topic', NIG
   expect(configIn(cwd)).toContain("'topic parcels.DLT': { role: 'dead-letter' }")
 })
 
-it('creates the topic that a process cannot send to, and counts its idle connection to Redis', NIGHTLY, async () => {
+it('creates the topic that a process cannot send to, and counts its idle connection to Redis', LONG, async () => {
   const main = program({
     brokers,
     before: `const redis = new URL(process.env.REDIS_URL); require('node:net').connect(+redis.port, redis.hostname)

@@ -11,7 +11,7 @@ import { undecidedIn, withLinesAccepted } from '../../src/init/proposed-lines.ts
 import type { ResolvedService } from '../../src/service/definition/resolved-service.ts'
 import { evaluateConfig } from '../../src/trial/input/load-config.ts'
 import { withAcceptedLines } from '../e2e/accept-lines.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { CONSUMER, type Files, installed, program, proposedIn, serviceOf } from './projects.ts'
 import { ofService } from '../workloads/of-kind.ts'
@@ -56,7 +56,7 @@ it('writes a config that excuses nothing, and that loads with each line accepted
   expect(undecidedIn(withLinesAccepted(text))).toEqual([])
 })
 
-it('names sinks so that they match in every trial, and without secrets', LONG, async () => {
+it('names sinks so that they match in every trial, and without secrets', GUARD, async () => {
   const sinks = [
     'table log in a.db',
     'POST http://pay.example/orders/{id}/notes',
@@ -84,15 +84,15 @@ const project = (handler: string, files: Files = {}): string =>
   installed({ 'main.js': program({ handler }), 'a.jsonl': SAMPLES, ...files })
 
 for (const [behaviour, handler, line, tier] of [
-  ['a repeated call', post('print') + post('print'), /allowed: \['handled-twice'\]/, NIGHTLY],
+  ['a repeated call', post('print') + post('print'), /allowed: \['handled-twice'\]/, LONG],
   ['a dropped sample', `if (record.size === 'small') ${post('print')}`, /^filtered: \[2\]$/, LONG],
-  ['a missed sink', `${post('print')} if (record.size === 'small') ${post('pack')}`, /pack.*optional: true/, NIGHTLY],
-  ['a repeat with a random value', post('print', 'record.id + " " + Math.random()').repeat(2), /^times: /, NIGHTLY],
+  ['a missed sink', `${post('print')} if (record.size === 'small') ${post('pack')}`, /pack.*optional: true/, LONG],
+  ['a repeat with a random value', post('print', 'record.id + " " + Math.random()').repeat(2), /^times: /, LONG],
   [
     'a failing sample',
     `if (record.size === 'large') return console.error('ERROR: too large'); ${post('print')}`,
     /^only: \[1\]$/,
-    NIGHTLY,
+    LONG,
   ],
 ] as const)
   it(`leaves ${behaviour} to the user, and a run fails until its line is accepted`, tier, async () => {
@@ -130,7 +130,7 @@ it('proposes a sample that is dead-lettered, and gives no pass once it is droppe
   }
 })
 
-it('proposes the samples that a real process drops', NIGHTLY, async () => {
+it('proposes the samples that a real process drops', LONG, async () => {
   const handler = `if (record.size === 'small') ${post('print')}`
   const cwd = project('', { 'main.js': program({ handler, brokers: "process.env.KAFKA_BROKERS.split(',')" }) })
   const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.jsonl', '--', 'node', 'main.js')
@@ -138,7 +138,7 @@ it('proposes the samples that a real process drops', NIGHTLY, async () => {
   expect(stdout).toContain('it passes with the lines')
 })
 
-it('has nothing to decide for two different calls of each record', NIGHTLY, async () => {
+it('has nothing to decide for two different calls of each record', LONG, async () => {
   const cwd = project(post('print') + post('print', "record.id + ' copy'"))
   const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.jsonl')
   expect([code, proposedIn(cwd)], stdout).toEqual([0, []])
@@ -173,7 +173,7 @@ it.each([
   expect([code, stdout.includes('without any known field')], stdout).toEqual([exitCode, exitCode === 2])
 })
 
-it('writes a config that cannot pass for a service that only reports errors', LONG, async () => {
+it('writes a config that cannot pass for a service that only reports errors', GUARD, async () => {
   const cwd = installed({
     'main.js': program({
       before: 'const producer = kafka.producer(); await producer.connect()',

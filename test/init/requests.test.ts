@@ -10,7 +10,7 @@ import { Routers } from '../../src/init/requests/routers.ts'
 import { findServices } from '../../src/init/project/survey.ts'
 import { noRequestedTopics } from '../../src/service/hosting/traffic/requested-topics.ts'
 import { removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, installed, observed, program } from './projects.ts'
 
 afterAll(removeFolders)
@@ -74,7 +74,7 @@ it('joins the prefixes of koa-mount', () => {
   expect(routers.routes).toEqual([{ method: 'POST', path: '/v1/admin/refunds' }])
 })
 
-it("asks a consumer's router for routes that the source does not spell out", NIGHTLY, async () => {
+it("asks a consumer's router for routes that the source does not spell out", LONG, async () => {
   const cwd = installed({
     'node_modules/find-my-way/index.js': `function Router() { this.routes = new Map() }
       Router.prototype.on = function on (method, path, handler) {
@@ -127,7 +127,7 @@ const ROOMS = `
     response.end()
   }).listen(3000)`
 
-it('takes a route beside a consumer with a zod schema, and names the route that it leaves out', NIGHTLY, async () => {
+it('takes a route beside a consumer with a zod schema, and names the route that it leaves out', LONG, async () => {
   const handler = `const event = decode(record)
     if (event) await db.query('INSERT INTO payments VALUES ($1) ON CONFLICT DO NOTHING', [event.eventId])`
   const cwd = installed({

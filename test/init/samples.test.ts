@@ -19,7 +19,7 @@ import { parseSamples } from '../../src/formats/samples/read-samples.ts'
 import { withId } from '../../src/service/definition/feeds/samples/sample-fields.ts'
 import { withSamples } from '../../src/service/definition/feeds/samples/sampled-input.ts'
 import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, CONSUMER, installed, program, proposedIn, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
@@ -173,7 +173,7 @@ it('writes no config for a file of samples that is missing', LONG, async () => {
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('proposes to filter a step that the service ignores, and to leave out one that it rejects', NIGHTLY, async () => {
+it('proposes to filter a step that the service ignores, and to leave out one that it rejects', LONG, async () => {
   const cwd = installed({
     'a.jsonl': ['sent', 'seen', 'lost', 'torn'].map(type => kcat('P-1', { parcelId: 'P-1', depot: 3, type })).join(''),
     'main.js': program({
@@ -200,11 +200,11 @@ it('learns a service that ignores the first step, and whose type of event is nam
   expect(configIn(cwd)).not.toContain('records: [')
 })
 
-variants.each([
+it.each([
   ['ignores', 'return', '1,2'],
   ['rejects', "throw new Error('unknown parcel')", '1,2'],
   ['accepts', '{}', '1,2,3,4'],
-])('chooses the steps for a service that %s an entity without its beginning', async (_, reaction, steps) => {
+])('chooses the steps for a service that %s an entity without its beginning', LONG, async (_, reaction, steps) => {
   const events = ['P-1 made', 'P-1 sent', 'P-2 sent', 'P-2 lost'].map(event => event.split(' '))
   const cwd = installed({
     'a.json': events.map(([parcelId, code]) => kcat(parcelId!, { parcelId, code })).join(''),
@@ -235,19 +235,19 @@ const replying = (accepts: string) =>
     }),
   })
 
-variants.each([
+it.each([
   ['always', 'false'],
   [
     'after the first record that finds its row',
     'rowCount > 0 && (globalThis.found = (globalThis.found ?? 0) + 1) === 1',
   ],
-])('does not accept a sample that gets an error reply %s', async (_, accepts) => {
+])('does not accept a sample that gets an error reply %s', LONG, async (_, accepts) => {
   const cwd = replying(accepts)
   const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
   expect([code, configIn(cwd).includes('seed:')], stdout).toEqual([2, accepts !== 'false'])
 })
 
-it('seeds the row without which a sample only gets an error reply', NIGHTLY, async () => {
+it('seeds the row without which a sample only gets an error reply', LONG, async () => {
   const cwd = replying('rowCount > 0')
   const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringMatching(/seed: [^}]*depots: \{ id/)])

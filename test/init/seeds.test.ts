@@ -1,7 +1,7 @@
 /** Tests the rows that `trial init` seeds. */
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
 
 afterAll(removeFolders)
@@ -15,7 +15,7 @@ it.each([
     `if ((await pool.query('SELECT 1 FROM depots WHERE code = $1', [record.depot])).rowCount > 0) ${INSERT}`,
   ],
   ['a foreign key', `${INSERT}.catch(() => {})`],
-])('seeds the row that %s has missed', NIGHTLY, async (_, handler) => {
+])('seeds the row that %s has missed', LONG, async (_, handler) => {
   const cwd = installed({
     'a.json': '{"id":1,"depot":"north"}',
     'application-prod.yml': 'vault:\n  pin: QWERTY',
@@ -67,7 +67,7 @@ const DEBIT = `
 it.each([
   ['with samples', ['--record', 'parcels=a.json']],
   ['without samples', []],
-])('writes input in whose variants records share the rows that they update, %s', NIGHTLY, async (_, options) => {
+])('writes input in whose variants records share the rows that they update, %s', LONG, async (_, options) => {
   const cwd = giftCards(LOST_UPDATE)
   await trial(cwd, 'init', ...options)
   const aimed = ['--variant', 'shared:value.code', '--scenario', 'no fault', '--seed', '1', '--seeds', '3']
@@ -75,7 +75,7 @@ it.each([
   expect([code, stdout], stderr).toEqual([1, expect.stringContaining('wrong-state')])
 })
 
-it('seeds the rows that a real process updates, one for each record', NIGHTLY, async () => {
+it('seeds the rows that a real process updates, one for each record', LONG, async () => {
   const cwd = giftCards(DEBIT)
   const { stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=a.json', '--', 'node', 'main.js')
   const config = configIn(cwd)
@@ -88,7 +88,7 @@ const FEE = `
   if (house.rows.length === 0) return
   ${LOST_UPDATE}`
 
-it("keeps a constant row beside the records' rows of the same table", NIGHTLY, async () => {
+it("keeps a constant row beside the records' rows of the same table", LONG, async () => {
   const cwd = giftCards(FEE)
   const { stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=a.json')
   const config = configIn(cwd).replace(/\s+/g, ' ')

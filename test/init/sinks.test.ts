@@ -7,7 +7,7 @@ import type { Draft, Observed } from '../../src/init/draft.ts'
 import { finalDraft, surmiseService } from '../../src/init/learn-service.ts'
 import { noRequestedTopics } from '../../src/service/hosting/traffic/requested-topics.ts'
 import { removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, CONSUMER, type Files, installed, observed, program, proposedIn, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
@@ -109,7 +109,7 @@ const withTables = (schema: string, handler: string): string =>
     'main.js': program({ before: "const pool = new (require('pg').Pool)({ host: 'db', user: 'me' })", handler }),
   })
 
-it('writes a working config for a service that keeps no ids', NIGHTLY, async () => {
+it('writes a working config for a service that keeps no ids', LONG, async () => {
   const cwd = withTables(
     'CREATE TABLE visits (hash text PRIMARY KEY); CREATE TABLE t (id text); ALTER TABLE t RENAME TO failed_visits',
     "await pool.query('INSERT INTO visits VALUES ($1) ON CONFLICT DO NOTHING', [btoa(record.visitId)])",
@@ -129,10 +129,10 @@ it('ends with exit code 2 and the error if one of two writes always fails', LONG
   expect(await trial(cwd, 'init')).toMatchObject({ code: 2, stdout: expect.stringContaining('23514') })
 })
 
-variants.each([
+it.each([
   ['a simulated service', []],
   ['a real process', ['--', 'node', 'main.js']],
-])('proposes to allow duplicates only in the sink that has them without faults, for %s', async (_, command) => {
+])('proposes to allow duplicates only in the sink that has them without faults, for %s', LONG, async (_, command) => {
   const cwd = installed({
     'a.json': '{"id":1}',
     'package.json': JSON.stringify({ scripts: { start: 'node main.js' }, dependencies: { kafkajs: '2', pg: '8' } }),
@@ -152,7 +152,7 @@ variants.each([
 
 for (const [runtime, command, tier] of [
   ['a simulated service', [], LONG],
-  ['a real process', ['--', 'node', 'main.js'], NIGHTLY],
+  ['a real process', ['--', 'node', 'main.js'], LONG],
 ] as const)
   it(`accepts copies only in the topic of a relay, for ${runtime}`, tier, async () => {
     const cwd = installed({

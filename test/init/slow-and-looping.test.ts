@@ -1,7 +1,7 @@
 /** Tests `trial init` with services whose work does not end with one quick call of the handler. */
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { configIn, installed } from './projects.ts'
 
 afterAll(removeFolders)
@@ -22,7 +22,7 @@ async function init(options: string, before = '') {
   return { code, config: configIn(cwd) }
 }
 
-it('writes the config of a service that repeats its batch without end, and allows no duplicates', NIGHTLY, async () => {
+it('writes the config of a service that repeats its batch without end, and allows no duplicates', LONG, async () => {
   const { code, config } = await init(`autoCommit: false, eachBatchAutoResolve: false,
     async eachBatch({ batch: { topic, partition, messages } }) {
       for (const message of messages) await label(message)
@@ -33,14 +33,14 @@ it('writes the config of a service that repeats its batch without end, and allow
   expect(code).toBe(0)
 })
 
-it('waits for a handler that is slower than the session, and gives it few records', NIGHTLY, async () => {
+it('waits for a handler that is slower than the session, and gives it few records', LONG, async () => {
   const { code, config } = await init('eachMessage: async ({ message }) => (await sleep(35_000), label(message))')
   expect(config).toMatch(/records: \[2, \d\]/)
   expect(config).not.toMatch(/(?<!\/\/ )(?:allowed|checked):/)
   expect(code).toBe(0)
 })
 
-it('gets past a record that a worker retries for ever', NIGHTLY, async () => {
+it('gets past a record that a worker retries for ever', LONG, async () => {
   const worker = `const queue = []
     void (async () => {
       for (;; await sleep(200))

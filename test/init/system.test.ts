@@ -12,6 +12,7 @@ import { systemDraft } from '../../src/init/system/system-draft.ts'
 import { byInput, takingPart } from '../../src/init/system/system-start.ts'
 import { GO } from './other-languages.ts'
 import { CONSUMER, type Files } from './projects.ts'
+import { GUARD } from '../long.ts'
 
 const MACHINE = { canIsolate: true, canSharePorts: true, postgres: 'postgres' }
 const SAGA = fileURLToPath(new URL('../../examples/saga', import.meta.url))
@@ -83,13 +84,16 @@ describe('a system', () => {
     expect(configText(draft, './')).not.toContain('Zq81mVx0')
   })
 
-  it.each(['', 'ops/'])('writes no secret of the compose file in "%s", and keeps the addresses of programs', home => {
-    const up = home === '' ? '.' : '..'
-    const draft = draftOf({
-      ...program('billing'),
-      ...program('stock'),
-      [`${home}.env`]: 'CODE=Zq81mVx0Tt5rLp92Kd7w\nSTOCK=http://stock:4000/v1\nPARTNER=https://acme.example/a\n',
-      [`${home}compose.yaml`]: `
+  it.each(['', 'ops/'])(
+    'writes no secret of the compose file in "%s", and keeps the addresses of programs',
+    GUARD,
+    home => {
+      const up = home === '' ? '.' : '..'
+      const draft = draftOf({
+        ...program('billing'),
+        ...program('stock'),
+        [`${home}.env`]: 'CODE=Zq81mVx0Tt5rLp92Kd7w\nSTOCK=http://stock:4000/v1\nPARTNER=https://acme.example/a\n',
+        [`${home}compose.yaml`]: `
 services:
   billing:
     build: ${up}/billing
@@ -101,12 +105,13 @@ services:
       PARTNER_URL: \${PARTNER}
   stock: { build: ${up}/stock }
 `,
-    })
-    const text = configText(draft, './')
-    expect(text).not.toMatch(/mVx0|acme/)
-    expect(text.match(/'http:\/\/stock:4000\//g)).toHaveLength(3)
-    expect(draft.written.replacedIn(draft.env)).toEqual(['HOOK_URL', 'PARTNER_URL'])
-  })
+      })
+      const text = configText(draft, './')
+      expect(text).not.toMatch(/mVx0|acme/)
+      expect(text.match(/'http:\/\/stock:4000\//g)).toHaveLength(3)
+      expect(draft.written.replacedIn(draft.env)).toEqual(['HOOK_URL', 'PARTNER_URL'])
+    },
+  )
 
   it('keeps databases of one name on two servers apart, and has none of its own if all share one', () => {
     const draft = draftOf(SHOP)
@@ -205,7 +210,7 @@ describe('the server of a program', () => {
   })
 })
 
-it.each(['prod.env', 'config/secrets', 'variables.conf'])('writes no value of the env file %s', file => {
+it.each(['prod.env', 'config/secrets', 'variables.conf'])('writes no value of the env file %s', GUARD, file => {
   const draft = draftOf({
     ...program('billing'),
     [file]: 'PARTNER=Blue Heron 42\n',

@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { wrappedLine } from '../../src/base/text/wrap.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
 
 afterAll(removeFolders)
 
 const CALL = "await fetch('http://localhost:4000/labels', { method: 'POST', body: String(record.parcelId) })"
 
-it('learns topics from settings and patterns, unusual ports, and which topic has no side effect', NIGHTLY, async () => {
+it('learns topics from settings and patterns, unusual ports, and which topic has no side effect', LONG, async () => {
   const cwd = installed({
     '.env.example': 'INPUT=parcels\n',
     'main.js': program({
@@ -35,7 +35,7 @@ it('learns topics from settings and patterns, unusual ports, and which topic has
 
 it(
   'finds a database at an unusual port, the NODE_ENV that creates one table and the file with the other',
-  NIGHTLY,
+  LONG,
   async () => {
     const cwd = installed({
       'docker/init.sql': 'CREATE DATABASE post;\n\\c post\nCREATE TABLE routes (id text);',
@@ -60,13 +60,13 @@ it.each([
   ['RabbitMQ', { 'main.js': program({ before: connects(7_000, "'AMQP0091'") }) }],
   ['node-rdkafka', { 'main.js': "new (require('node-rdkafka').KafkaConsumer)()" }],
   ['real process', { 'main.js': program({ before: "const { PrismaClient } = require('@prisma/client')" }) }],
-])('names %s for a service that cannot run, and writes no config', NIGHTLY, async (name, files) => {
+])('names %s for a service that cannot run, and writes no config', LONG, async (name, files) => {
   const cwd = installed(files)
   expect(await trial(cwd, 'init')).toMatchObject({ code: 2, stdout: expect.stringContaining(name) })
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('runs a service with commitSync as a real process, also where this package is not installed', NIGHTLY, async () => {
+it('runs a service with commitSync as a real process, also where this package is not installed', LONG, async () => {
   const cwd = installed({
     'node_modules/node-rdkafka/index.js': "module.exports = require('kafkajs')",
     'main.js': `${program({ brokers: "process.env.BROKER_LIST.split(',')", handler: CALL }).replace('kafkajs', 'node-rdkafka')}
@@ -82,7 +82,7 @@ it('runs a service with commitSync as a real process, also where this package is
   expect(await trial(cwd, 'list', 'workloads')).toMatchObject({ code: 0, stdout: expect.stringContaining('parcels') })
 })
 
-it('says what to write for a service that subscribes to nothing, without the values of its .env', LONG, async () => {
+it('says what to write for a service that subscribes to nothing, without the values of its .env', GUARD, async () => {
   const cwd = installed({
     '.env': 'API_TOKEN=hunter2-of-parcels\n',
     'main.js': "require('kafkajs'); console.log('settings:', require('node:fs').readFileSync('.env', 'utf8'))",
@@ -95,7 +95,7 @@ it('says what to write for a service that subscribes to nothing, without the val
   expect(code).toBe(2)
 })
 
-it('tells the failure of the program that the project starts, and does not run another file', NIGHTLY, async () => {
+it('tells the failure of the program that the project starts, and does not run another file', LONG, async () => {
   const cwd = installed({ 'main.js': program({ before: 'process.exit(1)' }), 'src/worker.js': program({}) })
   const { code, stdout, stderr } = await trial(cwd, 'init', '--verbose')
   expect(stdout + stderr).toMatch(/not run .*src\/worker.js/)
@@ -103,7 +103,7 @@ it('tells the failure of the program that the project starts, and does not run a
   expect(code).toBe(2)
 })
 
-it('lists the consumers of a workspace, and takes the one that --service names', NIGHTLY, async () => {
+it('lists the consumers of a workspace, and takes the one that --service names', LONG, async () => {
   const cwd = installed({
     'apps/bills/src/main.js': program({}),
     'apps/mails/src/main.js': program({ topics: "['letters']" }),

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { expect, it, type TestOptions } from 'vitest'
+import { expect, it } from 'vitest'
 import type { Plan } from '../../src/plan/plan.ts'
 import { reproductionOf } from '../../src/campaign/replay/find-target.ts'
 import { findPortableSeed } from '../../src/replay/run-store/find-seed.ts'
@@ -12,7 +12,7 @@ import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { type Release, releaseOfBuild } from '../../src/stored/migrations/releases.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { runAll } from './project.ts'
 
 /** `run` is a token, a plan file or a run folder. */
@@ -25,17 +25,10 @@ interface ReleasedSeed {
   readonly plan: object
 }
 
-/** Each commit replays the files, and every second token of each format. The others are nightly. */
-function tierOf(released: ReleasedRun, runs: readonly ReleasedRun[]): TestOptions {
-  const format = /^(?:t\d|[rc]\d-)/.exec(released.run)?.[0]
-  if (format === undefined) return LONG
-  return runs.filter(({ run }) => run.startsWith(format)).indexOf(released) % 2 === 0 ? LONG : NIGHTLY
-}
-
 export function itReplays(cwd: string, runs: readonly ReleasedRun[]): void {
   for (const released of runs) {
     const { what, anomaly, run } = released
-    it(`${what}: the replay shows ${anomaly}`, tierOf(released, runs), async () => {
+    it(`${what}: the replay shows ${anomaly}`, LONG, async () => {
       const outcome = await trial(cwd, 'replay', run, '--no-report')
       expect(outcome, outcome.stderr).toMatchObject({
         code: 1,

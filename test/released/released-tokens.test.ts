@@ -12,11 +12,10 @@ import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import manifest from '../../package.json' with { type: 'json' }
 import tokens from './tokens.json' with { type: 'json' }
-import { oneIn } from '../long.ts'
 
 it('the release has left its tokens', () => expect(tokens.length).toBeGreaterThanOrEqual(100))
 
-oneIn(128).each(tokens.map(({ token, anomaly }, index) => [index, anomaly, token] as const))(
+it.each(tokens.map(({ token, anomaly }, index) => [index, anomaly, token] as const))(
   'released token %i shows %s',
   async (_, anomaly, token) => {
     const { plan } = await resolveToken(token, WORKLOADS)

@@ -11,7 +11,7 @@ import { libraryToken } from '../../src/campaign/subjects/client/live/library-to
 import { experimentToken } from '../../src/stored/tokens/experiment-token.ts'
 import { replayToken } from '../../src/api/vitest/index.ts'
 import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 import tokens from '../released/ccbae3c2/tokens.json' with { type: 'json' }
 import olderTokens from '../released/f946f5e9/tokens.json' with { type: 'json' }
 import { releasedProject } from '../released/project.ts'
@@ -97,10 +97,10 @@ function reportClusterBug(): void {
   })
 }
 
-variants.each([
+it.each([
   ['service', experimentToken({ ...copier, experiments: [[]] })],
   ['library', libraryToken({ anomaly: 'lost-write', seed: 'a', metadata: 'kraft', experiments: [] })],
-] as const)('a cluster bug fails the token of a %s only on request', async (kind, token) => {
+] as const)('a cluster bug fails the token of a %s only on request', LONG, async (kind, token) => {
   reportClusterBug()
   const output = new CliOutput({ quiet: true })
   const line = vi.spyOn(output, 'line').mockImplementation(() => {})

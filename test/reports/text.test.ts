@@ -8,7 +8,7 @@ import { failingTrial } from './failing-trial.ts'
 import { commandName } from '../../src/replay/shell-command.ts'
 import { evilModel, model } from './model.ts'
 import { problemsOfMarkup, tagsOf } from './well-formed.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 describe('the terminal digest', () => {
   it('is a few lines: what broke, the story, why, faults, how to see it again', () => {
@@ -89,7 +89,7 @@ describe('the terminal digest', () => {
     expect(lines.filter(line => /^ {2}\d+\. /.test(line))).toHaveLength(20)
   })
 
-  it('of a real failure names its token and its anomaly', NIGHTLY, async () => {
+  it('of a real failure names its token and its anomaly', LONG, async () => {
     const { failure, run } = await failingTrial()
     const lines = terminalDigest(run.model, 'r').split('\n')
     expect(lines[0]).toContain(`FAIL ${failure.finding.anomaly}  ${failure.finding.title}`)

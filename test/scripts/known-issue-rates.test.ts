@@ -1,4 +1,4 @@
-/** The nightly comparison of how often known issues occur. */
+/** The comparison of how often known issues occur. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { isKnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'

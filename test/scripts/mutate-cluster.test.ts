@@ -11,7 +11,7 @@ import * as switches from '../../scripts/mutate/switches.ts'
 import { Source } from '../../scripts/mutate/syntax.ts'
 import type { RunTrial } from '../../scripts/mutate/trials.ts'
 import { PACKAGE } from '../../src/base/package-folder.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const PATH = 'src/kafka/broker/example.ts'
 const built = (text: string, seed = 'seed') => instrument([new Source(PATH, text)], seed, Infinity)
@@ -71,7 +71,7 @@ describe('the draw', () => {
     expect(textsOf("function f(env, s) { if (!env.defects.has('X')) s.x = 1 }")).toEqual(['s.x = 1'])
   })
 
-  it('builds all mutants of the cluster into code that parses', NIGHTLY, () => {
+  it('builds all mutants of the cluster into code that parses', LONG, () => {
     const { code, candidates } = instrument(readSources(PACKAGE), 'seed', Infinity)
     expect(candidates.length).toBeGreaterThan(10_000)
     for (const [path, text] of code) expect(transformSync(path, text).errors).toEqual([])

@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest'
 import { defineService, type ServiceOptions } from '../../src/index.ts'
 import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
 import { emptyFolder, ENTRY, filesIn, removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 import { runUnder } from './conditions/run-under.ts'
 import { damageIn } from '../../src/trial/users/damage-risks.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
@@ -59,7 +59,7 @@ it('good records among the dead letters are a risk with a story, whose token fai
 
 it.skipIf(process.platform === 'win32')(
   'the dead letters of a real process get the report of a risk too',
-  { ...NIGHTLY, timeout: 300_000 },
+  { ...LONG, timeout: 300_000 },
   async () => {
     const folder = emptyFolder()
     const command = [process.execPath, fileURLToPath(new URL('programs/notices.mjs', import.meta.url))]
@@ -80,7 +80,7 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it('an alert in a topic that the drain does not read excuses no loss', LONG, async () => {
+it('an alert in a topic that the drain does not read excuses no loss', GUARD, async () => {
   expect((await runUnder(notices('alerts'), {}, REFUSED)).verdict).toBe('unknown')
 })
 

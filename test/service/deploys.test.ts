@@ -11,7 +11,7 @@ import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const FIRST = 'client-3'
 const SPARE = 'client-4'
@@ -109,7 +109,7 @@ describe('a deploy', LONG, () => {
     ])
   })
 
-  it('brings back an instance that has left files, when the faults are over', NIGHTLY, async () => {
+  it('brings back an instance that has left files, when the faults are over', async () => {
     const { result, steps } = await tried(service('saves'), [SCALE_UP, SCALE_DOWN])
     expect(result.verdict).toBe('valid')
     expect(steps.filter(step => step === `${FIRST} started`)).toHaveLength(2)

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { coveringServices } from '../e2e/combinations/covering-services.ts'
 import { programOf } from '../e2e/combinations/program.ts'
 import { initProject, writeProject } from '../e2e/combinations/project.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { MISTAKE_NAMES, nameOf, NAMES, reduced, serviceNamed, services } from './verdict/traits.ts'
 
 it.each(MISTAKE_NAMES)('records the line of %s', mistake => {
@@ -28,7 +28,7 @@ it('reduces a service to the traits that its wrong result and its mistake need',
   expect(nameOf(least)).toBe('total=global,timer=snapshot,mistake=lost-update')
 })
 
-it('covers every pair of traits', NIGHTLY, () => {
+it('covers every pair of traits', LONG, () => {
   const chosen = coveringServices(1)
   const name = fc.constantFrom(...NAMES)
   const isCovered = fc.property(services(), name, name, (service, a, b) =>
@@ -39,7 +39,7 @@ it('covers every pair of traits', NIGHTLY, () => {
 
 it(
   'init proposes to filter an ignored event beside a timer, and seeds no row that the service creates',
-  NIGHTLY,
+  LONG,
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))

@@ -16,7 +16,7 @@ import { shrinkFailure } from '../../src/trial/shrink-failure.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
 import type { DrainContext, Workload } from '../../workloads/contract.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import type { ServiceState } from '../../src/service/hosting/service-state.ts'
 import { ofService } from '../workloads/of-kind.ts'
 
@@ -163,7 +163,7 @@ describe('a simulated service', () => {
       FOR_EVER,
     ],
     ['needs more than the usual time', SERVER, { OPEN_MS: '500000' }],
-  ])('does not recover if it %s', NIGHTLY, async (_, input, env) => {
+  ])('does not recover if it %s', LONG, async (_, input, env) => {
     expect((await tried(input, env)).outcome).toMatchObject({ verdict: 'invalid', anomalies: ['no-progress'] })
   })
 
@@ -208,12 +208,12 @@ describe('a simulated service', () => {
     ['a rate limiter', SERVER, { EVERY_MS: '200', OPEN_MS: '30000' }, 1],
     ['a longer `recoveryMs`', { ...SERVER, recoveryMs: 600_000 }, { OPEN_MS: '500000' }, 1],
     ['new steps that it also refuses without faults', SERVER, { OPEN_MS: '30000', LAST_ID: '1000013' }, 2],
-  ])('passes with %s', NIGHTLY, async (_, input, env, continued) => {
+  ])('passes with %s', LONG, async (_, input, env, continued) => {
     const { outcome, reason } = await tried(input, env)
     expect(outcome, reason).toEqual({ verdict: 'valid', anomalies: [], continued })
   })
 
-  it('shrinks to the request that the fault hits, and its token replays', NIGHTLY, async () => {
+  it('shrinks to the request that the fault hits, and its token replays', LONG, async () => {
     const failed = await tried(SERVER, FOR_EVER)
     const shrunk = await shrinkFailure({ ...failed, finding: failed.result.findings[0]! }, { shrinkBudget: 8 })
     expect(shrunk.plan.operations.filter(({ f }) => f === 'request')).toHaveLength(1)
@@ -231,7 +231,7 @@ describe.skipIf(process.platform !== 'linux')('a command', () => {
     ['fails although its baseline has another refusal', SERVER, { ...FOR_EVER, INVALID_ID: '1000001' }, failure],
     ['fails if it makes dead letters for ever', { ...CONSUMER, instances: 1 }, FOR_EVER, failure],
     ['passes with a circuit breaker', { ...CONSUMER, instances: 1 }, { OPEN_MS: '4000' }, { code: 0, failures: [] }],
-  ])('%s', NIGHTLY, async (_, input, env, expected) => {
+  ])('%s', LONG, async (_, input, env, expected) => {
     const folder = emptyFolder()
     const fields = { ...fieldsOf(input, env), command: [process.execPath, PROGRAM], recoveryMs: 6_000 }
     writeFileSync(

@@ -13,7 +13,7 @@ import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { sinkCountsOf } from '../../src/trial/users/sink-counts.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { LONG } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 
 const VISITS = { name: 'visits', partitions: 1 }
 
@@ -109,7 +109,7 @@ it('ends a campaign after one trial if the service cannot start, and names the l
   expect(reasons[0]).toMatch(/ended [34] times.*no settings \(programs\/reminders\.cjs:5\)/)
 })
 
-it('proves nothing by a campaign without any side effect, whatever its own check says', LONG, async () => {
+it('proves nothing by a campaign without any side effect, whatever its own check says', GUARD, async () => {
   const totals = await campaign(service('idle', { defaultCheck: false, check: () => [] }), { trials: 1 })
   expect(totals.valid).toBe(1)
   expect(provesNothing(totals)).toBe(true)

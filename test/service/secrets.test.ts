@@ -11,7 +11,7 @@ import { traceLines } from '../../reports/trace/trace-lines.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { defineService } from '../../src/service/hosting/workload/define-service.ts'
 import { folder } from './hosting/node/programs.ts'
-import { LONG } from '../long.ts'
+import { GUARD } from '../long.ts'
 
 afterEach(forgetSecrets)
 
@@ -52,7 +52,7 @@ function notifier(file: string, more: object = {}) {
 
 it(
   'result, observations, trace and report are masked, with the verdict and digests of the real values',
-  LONG,
+  GUARD,
   async () => {
     const open = notifier('.env.example')
     const openTrace = new ColumnarTrace()

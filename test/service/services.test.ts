@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
 import { defineService } from '../../src/index.ts'
 import { runTrials } from '../../src/api/vitest/index.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { GUARD, LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -38,13 +38,13 @@ describe('a service without a check', () => {
     expect(await outcome('')).toBe('valid')
   })
 
-  it('has not handled a record that it has only reported to Sentry', LONG, async () => {
+  it('has not handled a record that it has only reported to Sentry', GUARD, async () => {
     const text = await outcome('drops reports')
     expect(text).toMatch(/never-handled +Record 100000\d .*orders/)
     expect(text).not.toContain('envelope')
   })
 
-  it('proves nothing when it has called a native add-on, although it catches the error', NIGHTLY, async () => {
+  it('proves nothing when it has called a native add-on, although it catches the error', LONG, async () => {
     const addOn = join(out, 'hash.node')
     writeFileSync(addOn, '')
     const text = await outcome('hashes', { env: { ADD_ON: addOn } })
@@ -59,11 +59,11 @@ describe('a service without a check', () => {
     expect(text.replace(/^ +accept .*/m, '')).not.toContain('allowed')
   })
 
-  it('may write a record back to its own topic, with all headers, to try again later', NIGHTLY, async () => {
+  it('may write a record back to its own topic, with all headers, to try again later', LONG, async () => {
     expect(await outcome('tries-again')).toBe('valid')
   })
 
-  it('proves nothing when it never got a record, and the reason is what it logged last', LONG, async () => {
+  it('proves nothing when it never got a record, and the reason is what it logged last', GUARD, async () => {
     const text = await outcome('', { env: { KAFKA_BROKERS: '' } })
     expect(text).toContain('1 of 1 trials are unknown')
     expect(text).toMatch(
@@ -81,37 +81,37 @@ describe('a service with TLS and SASL', () => {
     expect(await login('scram-sha-512', 'secret')).toBe('valid')
   })
 
-  it('is told which password SCRAM takes', NIGHTLY, async () => {
+  it('is told which password SCRAM takes', LONG, async () => {
     expect(await login('scram-sha-256', 'mine')).toContain("SCRAM with the password 'secret'")
   })
 })
 
 describe('what counts as handled', () => {
-  it('is not owed from before the group began, which is the default of kafkajs', NIGHTLY, async () => {
+  it('is not owed from before the group began, which is the default of kafkajs', LONG, async () => {
     expect(await outcome('begins-at-the-end', { records: [60, 60] })).toBe('valid')
   })
 
-  it('is no question to another system, which changes nothing there', NIGHTLY, async () => {
+  it('is no question to another system, which changes nothing there', LONG, async () => {
     expect(await outcome('only-asks')).toContain(
       'no row, output record or successful HTTP call contains the id of a record',
     )
   })
 
-  it('may be in a topic that `writes` does not name: the message says so', NIGHTLY, async () => {
+  it('may be in a topic that `writes` does not name: the message says so', LONG, async () => {
     expect(await outcome('', { writes: [] })).toMatch(/ bills\b.*`writes`/)
   })
 })
 
 describe('the end of a trial', () => {
-  it('waits for a handler that sleeps', NIGHTLY, async () => {
+  it('waits for a handler that sleeps', LONG, async () => {
     expect(await outcome('sleeps')).toBe('valid')
   })
 
-  it('kills a service that ignores SIGTERM', NIGHTLY, async () => {
+  it('kills a service that ignores SIGTERM', LONG, async () => {
     expect(await outcome('ignores-sigterm')).toBe('valid')
   })
 
-  it('waits until a service that has exited is started again', NIGHTLY, async () => {
+  it('waits until a service that has exited is started again', LONG, async () => {
     expect(await outcome('exits', { allowed: ['handled-twice'] })).toBe('valid')
     expect(await outcome('exits', { restart: 'on-failure', allowed: ['handled-twice'] })).toBe('valid')
   })
@@ -123,7 +123,7 @@ describe('the end of a trial', () => {
     }
   })
 
-  it('reports another program that dies at every start, unless it is never started again', NIGHTLY, async () => {
+  it('reports another program that dies at every start, unless it is never started again', LONG, async () => {
     const dies = { entry: './programs/copier.cjs', env: { KAFKA_BROKERS: '' } }
     const text = await outcome('', { services: { prices: dies } })
     expect(text).toMatch(/no-progress +The services did not stay up: all processes of prices ended with an error/)
@@ -132,7 +132,7 @@ describe('the end of a trial', () => {
   })
 })
 
-it('runs the modules of `preload` before the entry', NIGHTLY, async () => {
+it('runs the modules of `preload` before the entry', LONG, async () => {
   const first = join(out, 'first.cjs')
   writeFileSync(first, "process.env.KAFKA_BROKERS = 'broker-1:9092'")
   expect(await outcome('', { env: { KAFKA_BROKERS: '' }, preload: [first] })).toBe('valid')

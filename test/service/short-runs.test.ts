@@ -13,7 +13,7 @@ import { runTrial } from '../../src/trial/run-plan.ts'
 import { planOfSeed, surveyPoints } from '../../src/trial/users/scenario-trial.ts'
 import { runTrials } from '../../src/api/vitest/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const receipts = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
   defineService({
@@ -57,7 +57,7 @@ it('short reference runs wait for a timer that the baseline does not have', LONG
 it.each([
   ['full-after-restart', {}],
   ['digest-in-memory', WITH_GIFTS],
-])('a default campaign finds the mistake %s', NIGHTLY, async (mistake, more) => {
+])('a default campaign finds the mistake %s', LONG, async (mistake, more) => {
   const campaign = runTrials({ workload: receipts(mistake, more), seed: 'a', shrink: false, report: 'never' })
   await expect(campaign).rejects.toThrow(/never-handled/)
 })

@@ -12,7 +12,7 @@ import { withBaselineNames } from '../../src/stored/migrations/point-names.ts'
 import { Masks } from '../../src/service/hosting/secrets/masks.ts'
 import { withGeneratedIds } from '../../src/service/hosting/requests/generated-ids.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 const [ORDER, PAYMENT] = ['a', 'b'].map(sign => `${sign.repeat(8)}-0000-4000-8000-${sign.repeat(12)}`)
@@ -84,7 +84,7 @@ describe('several programs', () => {
   })
 })
 
-describe.skipIf(process.platform !== 'linux')('a system of real processes', NIGHTLY, () => {
+describe.skipIf(process.platform !== 'linux')('a system of real processes', LONG, () => {
   it('fails in the program that has lost a request, which it knows only by a UUID', async () => {
     const folder = emptyFolder()
     const program = (env: object) => ({ command: [process.execPath, at('programs/real-shop.cjs')], env, instances: 1 })

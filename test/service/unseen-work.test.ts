@@ -8,6 +8,7 @@ import { defineService } from '../../src/service/hosting/workload/define-service
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
 import { checkedParts, sinkCountsOf } from '../../src/trial/users/sink-counts.ts'
+import { GUARD } from '../long.ts'
 
 const REDELIVERY = { fault: 'kill', point: 'before OffsetCommit' } as const
 const AFTER_COMMIT = { fault: 'kill', point: 'after OffsetCommit' } as const
@@ -43,7 +44,7 @@ describe.each([
   ['points', 'key points:*', { redis: true }, 'wrong-state'],
   ['ledger', 'file ledger.csv', {}, 'handled-twice'],
 ] as const)('%s that a redelivery writes again', (uses, sink, more, anomaly) => {
-  it('leaves the trial unknown, with the line for either role', async () => {
+  it('leaves the trial unknown, with the line for either role', GUARD, async () => {
     const { outcome, reason } = await trialOf(uses, REDELIVERY, more)
     expect(outcome).toBe('unknown')
     expect(reason).toContain(`'${sink}': {} or '${sink}': { role: 'bookkeeping' }`)
@@ -64,6 +65,7 @@ it('keys and files that end as they do without faults are compared, and need no 
 
 it.each([{}, { 'file journal.db': {} }])(
   'a binary file whose bytes vary does not pass with the sinks %j',
+  GUARD,
   async sinks => {
     const { outcome, reason } = await trialOf('journal', REDELIVERY, { sinks })
     expect([outcome, reason]).toEqual([

@@ -1,5 +1,5 @@
 /** Programs that do not work even without faults get no pass, and the line that would name an intended refusal. */
-// @module-tag long
+// @module-tag guard
 import { readdirSync, readFileSync } from 'node:fs'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trial } from '../cli/run-cli.ts'

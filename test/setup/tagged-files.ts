@@ -45,7 +45,7 @@ export function findTaggedFiles(root: string): TaggedFiles {
 
   return {
     guardFiles: filesWith('guard', /\bGUARD\b/),
-    longFiles: filesWith('long', /\b(?:LONG|itScaled|NIGHTLY|oneIn|shares|variants)\b/),
+    longFiles: filesWith('long', /\b(?:LONG|itScaled)\b/),
     withoutShortTests: [...withComment('guard'), ...withComment('long')],
   }
 }

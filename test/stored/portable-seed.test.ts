@@ -11,7 +11,7 @@ import { originIn, portableSeedOf, readPortableSeed } from '../../src/stored/see
 import type { SeedOrigin } from '../../src/stored/seeds/seed-origin.ts'
 import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
 import { emptyFolder, filesIn, removeFolders } from '../cli/run-cli.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 import { releasedProject, runAll } from '../released/project.ts'
 import { originOfSeed } from './origin-of-seed.ts'
 import type { TrialRecord } from '../../src/campaign/trial-record.ts'
@@ -165,10 +165,10 @@ it('a seed warns if a changed definition gives it another plan', LONG, async () 
   }
 })
 
-variants.each([
+it.each([
   ['an experiment', '--faults kill --conditions none'],
   ['a random trial', '--faults crash --fault-rate high --conditions none'],
-])('%s of a service repeats its digest in another folder', async (kind, faults) => {
+])('%s of a service repeats its digest in another folder', LONG, async (kind, faults) => {
   const cwd = releasedProject('c31f6158')
   const copy = releasedProject('c31f6158')
   const flags = '--seed a --jobs 1 -x 1 --no-risks --shrink-budget 2 --no-report --reporter jsonl'

@@ -13,7 +13,7 @@ import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runPlan, runTrial } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { userActions } from '../../workloads/user-actions.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const { plan } = readPlanFile('test/corpus/known-forgotten-then-shortened.trial.json')
 const FORGOTTEN = 'producer-state-behind-log-start'
@@ -62,7 +62,7 @@ it(
   },
 )
 
-it('what is known of a plan is known of what it shrinks to, by the same fix', NIGHTLY, async () => {
+it('what is known of a plan is known of what it shrinks to, by the same fix', LONG, async () => {
   const whole = readPlanFile('test/corpus/known-producer-snapshot.trial.json').plan
   const first = await runAttributed(whole, userActions, {})
   const known = first.findings.find(({ status }) => status === 'known')!

@@ -14,7 +14,7 @@ import { type RunOptions, runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { LONG, NIGHTLY, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 
 interface Sample {
@@ -56,7 +56,7 @@ describe('the same plan', () => {
     expect(SAMPLES.slice(0, 3).map(firstRun)).toMatchObject(elsewhere.slice(0, 3))
   })
 
-  it('gives the same digests when every message is encoded and decoded', NIGHTLY, () => {
+  it('gives the same digests when every message is encoded and decoded', LONG, () => {
     for (const sample of SAMPLES.slice(0, 4)) {
       const bytes = run(sample, {}, { wire: 'bytes' })
       expect(bytes.digests, nameOf(sample)).toEqual(firstRun(sample).digests)
@@ -91,7 +91,7 @@ describe('the event digest', () => {
     .filter(one => planOf(one).cluster.server.quorumKraftVersion === 0)
     .reduce((a, b) => (planOf(b).timing.chaosUs > planOf(a).timing.chaosUs ? b : a))
   for (const kind of ['frame', 'disk', 'draw'] as const) {
-    variants.each([{ places: [60] }, { places: [1, 7, 60, 300] }])(`changes if ${kind} $places flips`, ({ places }) => {
+    it.each([{ places: [60] }, { places: [1, 7, 60, 300] }])(`changes if ${kind} $places flips`, LONG, ({ places }) => {
       const { digests } = firstRun(sample)
       const seen = new Set([digests.events])
       for (const nth of places) {

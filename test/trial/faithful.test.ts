@@ -1,14 +1,14 @@
 /** Runs a few default trials of the faithful build; `npm run test:e2e -- campaign` runs thousands. */
-import { describe, expect } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { runTrials } from '../../src/api/vitest/index.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 describe('the faithful build', () => {
   // Clients of `offsets` produce no records and do not retry on their own.
   const marksOf = (name: string): Record<string, number> =>
     name === 'offsets' ? { 'offset-commit-after-failover': 1 } : { 'client-retry': 5 }
-  variants.each(WORKLOADS.map(({ name }) => name))('is valid under %s, and things did happen', async name => {
+  it.each(WORKLOADS.map(({ name }) => name))('is valid under %s, and things did happen', LONG, async name => {
     // No ISR shrinks in the first four trials of `idempotent`.
     const seeds = name === 'idempotent' ? 12 : 4
     const totals = await runTrials({

@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { shrinkFailure } from '../../src/trial/shrink-failure.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { billedOnce, billing, storedPlan } from '../reports/own-workloads.ts'
 
-it('names the given setting, and not one whose default only keeps the fault from firing', NIGHTLY, async () => {
+it('names the given setting, and not one whose default only keeps the fault from firing', LONG, async () => {
   const plan = storedPlan('billed-twice')
   const workload = billing('dups', 'after', billedOnce)
   const result = await runAttributed(plan, workload, { coverage: false })

@@ -18,7 +18,7 @@ import { shrinkWithConditions } from '../../src/trial/shrink-conditions.ts'
 import { type FailedTrial, unshrunk } from '../../src/trial/shrink-failure.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const S = 1_000_000
 const JOB = { host: 'client-3' }
@@ -116,12 +116,12 @@ it('claims nothing if the run with right clocks has no verdict, or did not take 
   expect(await clocksOf(failed, async () => undefined)).toBeUndefined()
 })
 
-it('lowers the skew of a strobe', NIGHTLY, async () => {
+it('lowers the skew of a strobe', LONG, async () => {
   const strobe = { kind: 'clock-strobe', target: JOB, stepMs: -300_000, periodUs: 2 * S, durationUs: 3 * S } as const
   expect(await clocksOf(await failureUnder(timer(0), strobe))).toMatchObject([{ by: 'clock-strobe', aheadMs: -2_000 }])
 })
 
-it('lowers a drift', NIGHTLY, async () => {
+it('lowers a drift', LONG, async () => {
   const endsAfter = (ms: number) => async (context: ScriptContext) => {
     await context.sleep(100)
     await context.sleep(ms)
@@ -169,7 +169,7 @@ it('names the broker whose retention deletes a record early, also in a replay', 
   expect([edited.anomaly, edited.wrongClocks]).toEqual([shrunk.finding.anomaly, undefined])
 })
 
-it('names the clock of a known issue in a built-in workload', NIGHTLY, async () => {
+it('names the clock of a known issue in a built-in workload', LONG, async () => {
   const file = 'test/corpus/known-clock-step-fences.trial.json'
   const { plan } = readPlanFile(file)
   const failed = await failureOf(

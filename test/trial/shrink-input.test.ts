@@ -11,7 +11,7 @@ import { keepsFailure } from '../../src/trial/same-failure.ts'
 import { shrinkWithConditions } from '../../src/trial/shrink-conditions.ts'
 import { firstBad } from '../../src/trial/trial-result.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const differing = (column: string, actual: string, expected: string, drift?: string): Finding =>
   ({
@@ -40,7 +40,7 @@ it("a word may change once the user's arbitrary has shrunk it", () => {
   expect(keepsFailure({ workload: 'runs', operations }, STATUS, differing('status', 'a', 'b'))).toBe(true)
 })
 
-it('a stale status stays that status, and is shown with an entity of the samples', NIGHTLY, async () => {
+it('a stale status stays that status, and is shown with an entity of the samples', LONG, async () => {
   const steps = (first: number, second: number) => [first, second].map(sample => ({ topic: 'runs', sample }))
   const workload = defineService({
     name: 'statuses',

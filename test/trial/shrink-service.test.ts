@@ -14,7 +14,7 @@ import { runTrial } from '../../src/trial/run-plan.ts'
 import { shrinkFailure } from '../../src/trial/shrink-failure.ts'
 import { firstBad } from '../../src/trial/trial-result.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 /** The baseline has no such record, so only reference runs can tell that the service filters it. */
 const PRIVATE_ID = 999
@@ -71,7 +71,7 @@ it('keeps the kill without which the work is only late', LONG, async () => {
   expect((await runTrial(late, workload, {})).verdict).toBe('valid')
 })
 
-it('does not take a record that a filter drops for the lost one', NIGHTLY, async () => {
+it('does not take a record that a filter drops for the lost one', LONG, async () => {
   const { plan, original, executions } = await shrunk({ fault: 'kill', before: 'POST /archive', nth: 3 })
   expect(kindsOf(plan)).toEqual(['http-error', 'crash'])
   expect(executions).toBeLessThanOrEqual(8)

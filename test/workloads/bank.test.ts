@@ -12,7 +12,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { bank } from '../../workloads/bank.ts'
-import { variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (index: number, families = DEFAULT_GENERATE_OPTIONS.families) =>
   generatePlan(trialSeed('bank', index), { ...DEFAULT_GENERATE_OPTIONS, workload: 'bank', families }, bank)
@@ -52,6 +52,6 @@ describe('a trial without faults', () => {
   })
 })
 
-variants.each([2, 3, 4])('trial %s under faults is valid', index => {
+it.each([2, 3, 4])('trial %s under faults is valid', LONG, index => {
   expect(runPlan(planOf(index), bank).findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

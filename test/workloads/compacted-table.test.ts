@@ -14,7 +14,7 @@ import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { compactedTable } from '../../workloads/compacted-table.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (index: number, o: Partial<typeof DEFAULT_GENERATE_OPTIONS> = {}) =>
   generatePlan(
@@ -26,7 +26,7 @@ const planOf = (index: number, o: Partial<typeof DEFAULT_GENERATE_OPTIONS> = {})
 const SHORT = { chaosMs: 2_500 }
 
 describe('compacted-table', () => {
-  it('is cleaned within seconds, deletes included, and valid', NIGHTLY, () => {
+  it('is cleaned within seconds, deletes included, and valid', LONG, () => {
     const marks: { [mark: string]: number } = {}
     let transacted = 0
     for (let index = 0; index < 5; index++) {

@@ -10,7 +10,7 @@ import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { offsets } from '../../workloads/offsets.ts'
-import { variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (index: number, families = DEFAULT_GENERATE_OPTIONS.families) =>
   generatePlan(
@@ -43,7 +43,7 @@ it('commits are read back, and one that is read as nothing after it was acknowle
   ).toEqual(['nonlinearizable'])
 })
 
-variants.each([2, 3, 4])('trial %s under faults is valid', async index => {
+it.each([2, 3, 4])('trial %s under faults is valid', LONG, async index => {
   const { findings } = await runAttributed(planOf(index), offsets, {})
   expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

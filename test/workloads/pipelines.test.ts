@@ -16,7 +16,7 @@ import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { copyExactlyOnce, outboxWorkloads, rebalance } from '../../workloads/pipeline-workload.ts'
-import { LONG, NIGHTLY, oneIn } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const ALL = [copyExactlyOnce, ...outboxWorkloads, rebalance]
 const planOf = (workload: Workload, index: number, families = DEFAULT_GENERATE_OPTIONS.families): Plan =>
@@ -111,7 +111,7 @@ it('work that fails is aborted and done again', LONG, () => {
   expect(failed.length).toBeGreaterThan(2)
 })
 
-oneIn(5).describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_, workload) => {
+describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_, workload) => {
   const plan = planOf(workload, 1, [])
   let result: ReturnType<typeof runPlan>
   let read: History[number]
@@ -149,7 +149,7 @@ oneIn(5).describe.each(ALL.map(workload => [workload.name, workload] as const))(
     )
   })
 
-  oneIn(2, NIGHTLY).each([11, 12])('trial %s under faults is valid', async index => {
+  it.each([11, 12])('trial %s under faults is valid', async index => {
     const { findings } = await runAttributed(planOf(workload, index), workload, {})
     expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
   })

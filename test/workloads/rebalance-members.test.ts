@@ -1,13 +1,12 @@
 /** Drawn plans of `rebalance` reach what their additions are for, and hold. */
 // @module-tag long
-import { expect } from 'vitest'
+import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { rebalance } from '../../workloads/pipeline-workload.ts'
-import { NIGHTLY, oneIn } from '../long.ts'
 
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: rebalance.name, families: [] }
 const MAX_TRIALS = 8
@@ -22,7 +21,7 @@ function* plansWith(word: string, protocol: string): Generator<Plan> {
   }
 }
 
-oneIn(3, NIGHTLY).each([
+it.each([
   ['changing subscription', 'classic', 'subscription-drops-assigned-topic'],
   ['busy members', 'consumer', 'two-assignments-between-polls'],
   ['topic created again', 'consumer', 'assigned-topic-replaced'],

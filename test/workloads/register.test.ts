@@ -16,7 +16,7 @@ import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
 import { inTimeOrder } from '../../workloads/draft-parts.ts'
 import { registerLocalReads, registerLogReads } from '../../workloads/register.ts'
 import { STRICT } from '../checkers/history-fixture.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (seed: string, options: Partial<GenerateOptions>): Plan =>
   generatePlan(
@@ -150,7 +150,7 @@ it.each<[string, Call[]]>([
   expect(casRegisterChecker.check(history, context).verdict).toBe(verdict)
 })
 
-it('a write that a known issue of Kafka loses is no violation of the register', NIGHTLY, async () => {
+it('a write that a known issue of Kafka loses is no violation of the register', LONG, async () => {
   const lossy = planOf('7', { small: 'last-replica-loses-power', metadata: 'zookeeper' })
   // A view keeps a write that the log has lost, so the reader is cut off until the loss is over.
   const faults = [...lossy.faults, { ...cutOff(0, 4_000_000), id: lossy.faults.length }]
@@ -164,11 +164,11 @@ it('a write that a known issue of Kafka loses is no violation of the register', 
   expect(findings.filter(({ anomaly }) => anomaly === 'nonlinearizable')).toMatchObject([{ status: 'known' }])
 })
 
-it.each(['a', 'b', 'c', 'd'])('the register with reads through the log is valid for seed %s', NIGHTLY, async seed => {
+it.each(['a', 'b', 'c', 'd'])('the register with reads through the log is valid for seed %s', LONG, async seed => {
   expect((await runAttributed(planOf(seed, {}), registerLogReads, {})).verdict).toBe('valid')
 })
 
-it('a suite can name a register workload, and replay its token', NIGHTLY, async () => {
+it('a suite can name a register workload, and replay its token', LONG, async () => {
   const options = { seeds: 1, seed: '1', configuration: 'safe', jobs: 1 } as const
   expect(await runTrials({ ...options, workload: registerLogReads.name })).toMatchObject({ valid: 1 })
   await replayToken(GUARANTEE_PLANS.kraft[registerLocalReads.name]!, { expect: 'nonlinearizable' })

@@ -9,7 +9,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { shareQueue } from '../../workloads/share-queue.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (index: number, families = DEFAULT_GENERATE_OPTIONS.families) =>
   generatePlan(
@@ -52,7 +52,7 @@ it('shows KAFKA-19954 to clients alone, and nothing without it', LONG, () => {
   expect(seen([])).toEqual([])
 })
 
-variants.each([2, 3, 4])('trial %s under faults is valid', index => {
+it.each([2, 3, 4])('trial %s under faults is valid', LONG, index => {
   expect(runPlan(planOf(index), shareQueue).findings.filter(({ status }) => status === 'bad')).toEqual([])
 })
 

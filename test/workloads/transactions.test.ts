@@ -13,7 +13,7 @@ import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { transactions } from '../../workloads/transactions.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (index: number, families: Plan['swarm'] | undefined = undefined): Plan =>
   generatePlan(
@@ -97,7 +97,7 @@ describe('a trial without faults', () => {
   })
 })
 
-variants.each([0, 1, 2, 3])('trial %s under faults is valid', async index => {
+it.each([0, 1, 2, 3])('trial %s under faults is valid', async index => {
   const result = await runAttributed(planOf(100 + index), transactions, {})
   expect(result.findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

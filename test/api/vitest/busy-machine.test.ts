@@ -3,7 +3,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trialInNewProcess } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { runSuite, suiteProject } from './suite-project.ts'
 
 afterAll(removeFolders)
@@ -119,7 +119,7 @@ onLinux(
   },
 )
 
-it('without the time of a thread, an endless loop runs alone once, and is located', NIGHTLY, async () => {
+it('without the time of a thread, an endless loop runs alone once, and is located', LONG, async () => {
   const campaign = { client: 'for (;;);', limits: { loopSeconds: 2 }, jobs: 2, preload: WITHOUT_THREAD_TIME }
   const { results, threads } = await runWithLimits(campaign)
   expect(results, results.join()).toEqual([expect.stringMatching(/still in trial.config.mjs:15$/)])
@@ -187,7 +187,7 @@ it('an earlier failure still fails although its report ends the thread', LONG, a
   expect([code, stdout + stderr]).toEqual([1, expect.stringContaining('1 earlier failure: 1 still failing')])
 })
 
-it('an error in the explanation changes the verdict neither of a campaign nor of a replay', LONG, async () => {
+it('an error in the explanation changes the verdict neither of a campaign nor of a replay', GUARD, async () => {
   const cwd = inEachStory("defineService({ name: 'unusable' })")
   const ran = await trialInNewProcess(cwd, ...RUN)
   expect(ran.stdout, ran.stderr).toMatch(/FAIL duplicate-id/)

@@ -11,7 +11,7 @@ import { type Experiment, experimentText } from '../../../src/plan/sweep/experim
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { TestOutput } from '../../../src/api/vitest/test-output.ts'
 import { emptyFolder, realFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG, variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const COPIER = fileURLToPath(new URL('../../service/programs/real-copier.cjs', import.meta.url))
 const kill = (point: string): Experiment => [{ fault: 'kill', point }]
@@ -77,7 +77,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(() => process.kill(pid, 0)).toThrow(expect.objectContaining({ code: 'ESRCH' }))
   })
 
-  variants.each([
+  it.each([
     ['commits-first', 'invalid'],
     ['none', 'valid'],
   ])('with the mistake %s are %s for a pin whose point is gone', async (MISTAKE, verdict) => {

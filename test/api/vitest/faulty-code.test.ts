@@ -8,7 +8,7 @@ import { defineService } from '../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { removeFolders, trial, trialInNewProcess } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { runSuite, suiteProject } from './suite-project.ts'
 
 const { runCampaign, threadExecutor } = (await import(
@@ -48,18 +48,18 @@ it.each([
   ])
 })
 
-it("an endless loop in the test's own thread is located before its process ends", NIGHTLY, async () => {
+it("an endless loop in the test's own thread is located before its process ends", LONG, async () => {
   const workload = "defineWorkload({ name: 'own', clients: { async spin() { for (;;); } } })"
   const { stderr, code } = await runSuite(suiteProject(`await runTrials({ ...SMALL, workload: ${workload} })`))
   expect([code, stderr]).toEqual([null, expect.stringMatching(/seed \S+ of own: your code .* still in suite.mjs:7\./)])
 })
 
-it('an endless loop that awaits is located at its own line', NIGHTLY, async () => {
+it('an endless loop that awaits is located at its own line', LONG, async () => {
   const { stderr } = await runSuite(suiteProject(suiteOf(''), 'for (;;) await null'))
   expect(stderr).toContain('still in client.mjs:4')
 })
 
-it('an endless loop in the replay of an earlier failure is located, too', NIGHTLY, async () => {
+it('an endless loop in the replay of an earlier failure is located, too', LONG, async () => {
   const cwd = configProject('defineService({ ...IDS, generator })', "return 'the same id'")
   const run = ['run', '--seeds', '1', '--jobs', '1', '--no-shrink']
   expect((await trialInNewProcess(cwd, ...run, '--seed', 'a')).code).toBe(1)
@@ -68,7 +68,7 @@ it('an endless loop in the replay of an earlier failure is located, too', NIGHTL
   expect(stdout + stderr).toMatch(/still in client.mjs:1\n1 earlier failure: 1 unknown/)
 })
 
-it('an endless loop in a replay is located before its process ends', NIGHTLY, async () => {
+it('an endless loop in a replay is located before its process ends', LONG, async () => {
   const cwd = configProject('defineService({ ...IDS, generator })', 'for (;;);')
   const { stderr } = await trialInNewProcess(cwd, 'replay', '1ra4zrnlkp', '--workload', 'ids')
   expect(stderr).toMatch(/the replay of ids: your code .* still in client.mjs:4\./)

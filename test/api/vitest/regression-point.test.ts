@@ -19,7 +19,7 @@ import { tokenOf } from '../../../src/trial/input/resolve-token.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import { replayToken, runTrials } from '../../../src/api/vitest/index.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -62,7 +62,7 @@ describe('the option `at`', () => {
     expect(reproduce.vitest).toContain("at: 'POST /send'")
   })
 
-  it('passes with the fix, after a trial for each fault', NIGHTLY, async () => {
+  it('passes with the fix, after a trial for each fault', LONG, async () => {
     expect(await runTrials({ workload: fixed, at: 'POST /send' })).toMatchObject({ trials: 9, valid: 9 })
   })
 
@@ -86,7 +86,7 @@ describe('a failure by a random fault', LONG, () => {
     return { ...plan, faults: plan.faults.map((fault): Fault => ({ ...fault, when: { at: 0 } })) }
   }
 
-  it('names the write that the fault has hit, unless the sweep does not show the failure there', NIGHTLY, async () => {
+  it('names the write that the fault has hit, unless the sweep does not show the failure there', async () => {
     const plan = await outage()
     const lasting = plan.faults.map(one => ({ ...one, action: { ...one.action, durationUs: 40_000_000 } }))
     const run = await traceRun({ plan: { ...plan, faults: lasting }, token: undefined }, faulty)

@@ -8,7 +8,7 @@ import { progressPrinter } from '../../../src/api/vitest/test-progress.ts'
 import { whyInTestThread } from '../../../src/api/vitest/test-threads.ts'
 import { defineService, defineWorkload } from '../../../src/index.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { runSuite, suiteProject } from './suite-project.ts'
 
 afterAll(removeFolders)
@@ -95,7 +95,7 @@ it('checks of several threads do not overlap, and have the time zone of a replay
   expect(code, stderr).toBe(0)
 })
 
-it('the wait for the checks of other threads does not count towards the time limit of a check', NIGHTLY, async () => {
+it('the wait for the checks of other threads does not count towards the time limit of a check', LONG, async () => {
   const source = `const waitsMs = [32_000, 32_000]
     const check = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, waitsMs.pop() ?? 0)
     const workload = defineService({ ...IDS, generator, checkers: [{ name: 'slow', check }] })

@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { addSecret, forgetSecrets } from '../../../src/base/secrets/secrets.ts'
 import { Processes } from '../../../src/backend/processes/process-group.ts'
 import { processesOf, signalGroup } from '../../../src/backend/processes/process-table.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 const WAIT = { timeout: 10_000, interval: 10 }
 const env = { PATH: process.env['PATH']! }
@@ -99,7 +99,7 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
     return { harness, groups, kept, keeper, runAgain: () => once(node(`${opening}; await processes.close()`), 'close') }
   }
 
-  it('keeps its folder after SIGKILL to the watchdog too, until a run begins after its end', LONG, async () => {
+  it('keeps its folder after SIGKILL to the watchdog too, until a run begins after its end', GUARD, async () => {
     const { harness, groups, kept, keeper, runAgain } = await startHarness()
     process.kill(keeper, 'SIGKILL')
     harness.kill('SIGKILL')
@@ -112,7 +112,7 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
     expect([isKept, existsSync(kept)]).toEqual([true, false])
   })
 
-  it('does not outlive a harness that gets SIGKILL, even while it is stopped', LONG, async () => {
+  it('does not outlive a harness that gets SIGKILL, even while it is stopped', GUARD, async () => {
     const { harness, groups, kept } = await startHarness()
     harness.kill('SIGKILL')
     await vi.waitFor(() => expect([living(groups), existsSync(kept)]).toEqual([0, false]), WAIT)

@@ -8,7 +8,7 @@ import { RunningCluster } from '../../../src/backend/running/running-cluster.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { buildBatch } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { filesIn, removeFolders } from '../../cli/run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { campaignOn, topicsOn, WORKLOADS } from './campaigns.ts'
 import { type RealCluster, startRealCluster } from './real-cluster.ts'
 
@@ -66,7 +66,7 @@ async function otherClient({ plaintextServer }: RealCluster) {
 
 it(
   'is valid on Kafka 4.3, also while a broker restarts, and touches nothing else',
-  { ...NIGHTLY, timeout: 900_000 },
+  { ...LONG, timeout: 900_000 },
   async () => {
     const cluster = await startRealCluster()
     onTestFinished(() => cluster.close())
@@ -97,7 +97,7 @@ it(
 it.each([
   ['4.3', undefined],
   ['3.7', '3.7.0'],
-])('needs no rights on Kafka %s but those for its prefix', { ...NIGHTLY, timeout: 900_000 }, async (_, version) => {
+])('needs no rights on Kafka %s but those for its prefix', { ...LONG, timeout: 900_000 }, async (_, version) => {
   const cluster = await startRealCluster({ nodes: 1, hasAuthorizer: true, ...(version && { version }) })
   onTestFinished(() => cluster.close())
   const flags = `--command-config ${cluster.configWith({}, { username: 'guest' })} --seed 1 --sim-time 5s --ops 100`

@@ -6,12 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { emptyFolder, MAIN, removeFolders } from '../../cli/run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { campaignOn, topicsOn, WORKLOADS } from './campaigns.ts'
 
 afterAll(removeFolders)
 
-describe('kfake', { ...NIGHTLY, timeout: 600_000 }, () => {
+describe('kfake', { ...LONG, timeout: 600_000 }, () => {
   const SHORT = '--seed 1 --sim-time 4s --ops 150'
   let program = ''
   beforeAll(() => {

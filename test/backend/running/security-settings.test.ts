@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { clusterAccess } from '../../../src/backend/running/client-settings.ts'
 import { RunningCluster } from '../../../src/backend/running/running-cluster.ts'
 import { emptyFolder, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
 
 const SSL = 'security.protocol=SSL'
@@ -155,7 +155,7 @@ describe('a TLS server', LONG, () => {
     ['ssl.cipher.suites=TLS_AES_128_GCM_SHA256', TLS_12],
     ['ssl.curves.list=P-384', { ecdhCurve: 'P-256' }],
     ['ssl.sigalgs.list=RSA-PSS+SHA256'],
-  ])('gets no request if it violates %j', async (settings, options) => {
+  ])('gets no request if it violates %j', GUARD, async (settings, options) => {
     expect(await connectWith(settings, options)).toMatchObject({ received: [], error: { problem: 'tls' } })
   })
 

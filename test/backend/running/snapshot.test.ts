@@ -6,7 +6,7 @@ import type { ClusterReport, ClusterRow } from '../../../reports/cluster/cluster
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { readCluster } from '../../../src/formats/cluster/read-cluster.ts'
 import { emptyFolder, removeFolders, trial } from '../../cli/run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { inShort } from '../../campaign/subjects/cluster-config/described.ts'
 import { doubtsIn, layoutOf } from '../../formats/cluster/cluster-files.ts'
 import { type RealCluster, startRealCluster } from './real-cluster.ts'
@@ -47,7 +47,7 @@ async function snapshotOf({ password }: RealCluster, servers: string, config: st
   return { ...outcome, file, text, ms: Date.now() - started }
 }
 
-describe('three brokers of Kafka 4.3', NIGHTLY, () => {
+describe('three brokers of Kafka 4.3', LONG, () => {
   let cluster: RealCluster
   const snapshot = (config = cluster.commandConfig, servers = cluster.bootstrapServer) =>
     snapshotOf(cluster, servers, config)
@@ -146,7 +146,7 @@ describe('three brokers of Kafka 4.3', NIGHTLY, () => {
   })
 })
 
-it('describes Kafka 3.7, and creates no topic', NIGHTLY, async () => {
+it('describes Kafka 3.7, and creates no topic', LONG, async () => {
   const cluster = await startRealCluster({ nodes: 1, version: '3.7.0' })
   onTestFinished(() => cluster.close())
   const { file, stderr } = await snapshotOf(cluster, cluster.bootstrapServer, cluster.commandConfig)

@@ -11,7 +11,7 @@ import { targetsOf } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { emptyFolder, MAIN, removeFolders, trialInNewProcess } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
 import { WORKLOADS } from './campaigns.ts'
 import { RunningBackend } from '../../../src/backend/running/running-backend.ts'
@@ -120,7 +120,7 @@ it('the relay keeps the order of responses, also if it answers a request itself'
   expect(answered).toEqual(asked)
 })
 
-it('a campaign is valid on a served cluster', LONG, async () => {
+it('a campaign is valid on a served cluster', GUARD, async () => {
   const run =
     `'${process.execPath}' '${MAIN}' run transactions offsets ` + `--seed 1 --seeds 2 --jobs 1 --sim-time 1s --ops 20`
   const script = `${run} --faults none --out own --reporter json --bootstrap-server "$KAFKA_BOOTSTRAP_SERVERS"`

@@ -13,7 +13,7 @@ import { clusterAccess } from '../../../src/backend/running/client-settings.ts'
 import { RunningCluster } from '../../../src/backend/running/running-cluster.ts'
 import { shellWords } from '../../../src/formats/shell-words.ts'
 import { emptyFolder, filesIn, inShell, MAIN, removeFolders } from '../../cli/run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { campaignOn, topicsOn } from './campaigns.ts'
 
 const PASSWORD = 'dummyZq7+x//9Kw'
@@ -77,7 +77,7 @@ const PUBLIC = 'NODE_EXTRA_CA_CERTS=ca.crt'
 
 afterAll(removeFolders)
 
-describe('a broker with TLS and SASL', NIGHTLY, () => {
+describe('a broker with TLS and SASL', LONG, () => {
   let group: JvmGroup
   let ports: readonly number[]
   const portOf = (listener: string): number => ports[LISTENERS.indexOf(listener)]!

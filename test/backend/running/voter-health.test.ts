@@ -10,14 +10,14 @@ import { reservePorts } from '../../../src/backend/kafka/jvm/reserve-ports.ts'
 import { readCluster } from '../../../src/formats/cluster/read-cluster.ts'
 import { parseSnapshot } from '../../../src/formats/cluster/snapshot-file.ts'
 import { trial } from '../../cli/run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { doubtsIn } from '../../formats/cluster/cluster-files.ts'
 
 const BROKERS = [1, 2, 3]
 const VOTERS = [1, 2, 9]
 const POLL = { timeout: 240_000, interval: 500 }
 
-it('meets --require broker only while all three controllers run', NIGHTLY, async () => {
+it('meets --require broker only while all three controllers run', LONG, async () => {
   const group = await openKafka()
   onTestFinished(() => group.close())
   const ports = await reservePorts(BROKERS.length + VOTERS.length)

@@ -7,7 +7,7 @@ import { checkLinearizability } from '../../../checkers/linearizability/check-li
 import { linearizabilityChecker } from '../../../checkers/linearizability/linearizability-checker.ts'
 import type { Model } from '../../../checkers/linearizability/model.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { STRICT } from '../history-fixture.ts'
 import { alone, historyOf, type Step } from './steps.ts'
 
@@ -53,7 +53,7 @@ describe('a hint', () => {
     )
   })
 
-  it('`element` is refused before a refutation rests on it', LONG, () => {
+  it('`element` is refused before a refutation rests on it', GUARD, () => {
     const model: Model = { ...stack, element: ({ f, value }, output) => [f, value ?? output ?? null] }
     expect(() => checkLinearizability(wrongStack, { model })).toThrow(
       /^`element` of the model stack is wrong: the sequence .* is legal, but not with only the operations of /,

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { did, jsonl, type Line } from '../histories.ts'
 import { emptyFolder, removeFolders, trial, trialAfter, trials } from '../run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -53,7 +53,7 @@ describe('trial check', () => {
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'unknown', operations: 185, interrupted })
   })
 
-  it('takes a million processes, in little memory', NIGHTLY, async () => {
+  it('takes a million processes, in little memory', LONG, async () => {
     const cwd = emptyFolder()
     const lines: string[] = []
     for (let process = 0; process < 1_000_000; process++)

@@ -2,13 +2,12 @@
  * Tests `trial check` from the command line: exit codes, models and checkers by name, Jepsen's histories, and hostile
  * input. Hostile input must give an error or a verdict, never a crash or a wrong verdict.
  */
-// @module-tag long
+// @module-tag guard
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { CYCLE, did, jsonl, KNOSSOS, STALE } from '../histories.ts'
 import { emptyFolder, type Outcome, removeFolders, trials } from '../run-cli.ts'
-import { shares } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -338,28 +337,28 @@ const CASES: Readonly<Record<string, Case>> = {
   'an unknown checker': { file: GOOD, args: ['--checkers', 'bnak'], code: 64, says: /did you mean 'bank'\?/ },
 }
 
-for (const [names, options] of shares(Object.keys(CASES), 12))
-  describe('trial check', options, () => {
-    let outcomes: readonly Outcome[] = []
-    beforeAll(async () => {
-      const lines = names.map(name => {
-        const cwd = emptyFolder()
-        writeFileSync(join(cwd, 'h'), CASES[name]!.file)
-        return { cwd, args: ['check', 'h', ...CASES[name]!.args] }
-      })
-      // Run two halves in parallel, so that a slow start delays only half of the commands.
-      const half = Math.ceil(lines.length / 2)
-      outcomes = (await Promise.all([trials(lines.slice(0, half)), trials(lines.slice(half))])).flat()
+describe('trial check', () => {
+  const names = Object.keys(CASES)
+  let outcomes: readonly Outcome[] = []
+  beforeAll(async () => {
+    const lines = names.map(name => {
+      const cwd = emptyFolder()
+      writeFileSync(join(cwd, 'h'), CASES[name]!.file)
+      return { cwd, args: ['check', 'h', ...CASES[name]!.args] }
     })
-
-    it.each(names.map((name, index) => [name, index] as const))('%s', (name, index) => {
-      const { code, says } = CASES[name]!
-      const outcome = outcomes[index]!
-      expect({ code: outcome.code, text: `${outcome.stdout}${outcome.stderr}` }).toEqual({
-        code,
-        text: says === undefined ? expect.any(String) : expect.stringMatching(says),
-      })
-      expect(outcome.stderr).not.toMatch(/internal error|\n\s+at /)
-      if (code !== 64) expect(outcome.stdout).toMatch(/^(valid|invalid|unknown): \d+ operations?\b/)
-    })
+    // Run two halves in parallel, so that a slow start delays only half of the commands.
+    const half = Math.ceil(lines.length / 2)
+    outcomes = (await Promise.all([trials(lines.slice(0, half)), trials(lines.slice(half))])).flat()
   })
+
+  it.each(names.map((name, index) => [name, index] as const))('%s', (name, index) => {
+    const { code, says } = CASES[name]!
+    const outcome = outcomes[index]!
+    expect({ code: outcome.code, text: `${outcome.stdout}${outcome.stderr}` }).toEqual({
+      code,
+      text: says === undefined ? expect.any(String) : expect.stringMatching(says),
+    })
+    expect(outcome.stderr).not.toMatch(/internal error|\n\s+at /)
+    if (code !== 64) expect(outcome.stdout).toMatch(/^(valid|invalid|unknown): \d+ operations?\b/)
+  })
+})

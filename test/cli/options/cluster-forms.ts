@@ -37,7 +37,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
       ],
     ],
     warns: '--fault-rate high',
-    nightly: [
+    inProcesses: [
       [POWER_FAILURE, { '--user alice:other-password': /^file noted.*SASL/m }],
       [POWER_FAILURE, { '--strict': /^exit 1$/m }],
       [
@@ -64,7 +64,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
     ],
     warns: CONFIG,
     refuses: OF_FILES,
-    nightly: [
+    inProcesses: [
       [HOLDING_ROW, { '--time 1m': TIME_LEFT, '--jobs 2': /^thread 1/m }, { ...THREADS, until: TIME_LEFT }],
       [HOLDING_ROW, { '--without-mechanism': /a record is written twice/ }, { ...THREADS, until: TIME_LEFT }],
     ],
@@ -88,7 +88,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
     ],
     warns: CONFIG,
     refuses: OF_TABLE,
-    nightly: [
+    inProcesses: [
       [
         `${PARTIAL} --no-advice`,
         {
@@ -113,7 +113,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
       ],
     ],
     warns: `${CONFIG} --all`,
-    nightly: [
+    inProcesses: [
       [SELFTEST, { '--time 10m': /^ok +reads-beyond/m }],
       [`${SELFTEST} --time 10m`, { '--seed b': DIFFERS }],
       [

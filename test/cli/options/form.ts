@@ -14,7 +14,7 @@ export const DIFFERS = 'differs'
  */
 export type Comparison = readonly [line: string, effects: Readonly<Record<string, RegExp | typeof DIFFERS>>]
 
-export type NightlyComparison = readonly [...Comparison, conditions?: Conditions]
+export type ProcessComparison = readonly [...Comparison, conditions?: Conditions]
 
 export interface Form {
   readonly command: string
@@ -29,7 +29,7 @@ export interface Form {
   readonly alsoWarns?: readonly (readonly [line: string, options: string])[]
   readonly refuses?: string
   /** As `acts`, for lines that take seconds or need a process of their own. */
-  readonly nightly?: readonly NightlyComparison[]
+  readonly inProcesses?: readonly ProcessComparison[]
 }
 
 /** One comparison for each option. */
@@ -43,9 +43,11 @@ const withOptions = (line: string, options: readonly string[]): string =>
 
 export const nameOf = ({ command, of }: Form): string => (of === undefined ? command : `${command}, ${of}`)
 
-export function flagsOf({ acts, warns, refuses, alsoWarns = [], nightly = [] }: Form): string[] {
+export function flagsOf({ acts, warns, refuses, alsoWarns = [], inProcesses = [] }: Form): string[] {
   const others = [warns, refuses, ...alsoWarns.map(([, options]) => options)].flatMap(split)
-  return [...new Set([...[...acts, ...nightly].flatMap(([, effects]) => Object.keys(effects)), ...others].map(flagOf))]
+  return [
+    ...new Set([...[...acts, ...inProcesses].flatMap(([, effects]) => Object.keys(effects)), ...others].map(flagOf)),
+  ]
 }
 
 interface Expectation {
@@ -113,7 +115,7 @@ export async function unmetExpectations(forms: readonly Form[]): Promise<string[
 /** Several comparisons may have the same line without options. */
 const observations = new Map<string, Promise<string>>()
 
-export async function unmetNightly([base, effects, conditions = {}]: NightlyComparison): Promise<string[]> {
+export async function unmetInProcesses([base, effects, conditions = {}]: ProcessComparison): Promise<string[]> {
   const expectations = expectationsOf({ acts: [[base, effects]] })
   const seen = expectations
     .flatMap(one => one.lines)

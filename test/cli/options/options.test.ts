@@ -3,9 +3,9 @@ import { Command } from 'commander'
 import { afterAll, expect, it } from 'vitest'
 import { withCommonFlags } from '../../../src/cli/command-context.ts'
 import { COMMANDS } from '../../../src/cli/commands/index.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { removeFolders, trial } from '../run-cli.ts'
-import { flagsOf, nameOf, unmetExpectations, unmetNightly } from './form.ts'
+import { flagsOf, nameOf, unmetExpectations, unmetInProcesses } from './form.ts'
 import { CLUSTER_FORMS } from './cluster-forms.ts'
 import { CHECK_FORMS, OUTPUT_FORM, TOOL_FORMS } from './other-forms.ts'
 import { newProject } from './project.ts'
@@ -45,18 +45,15 @@ it('every form of every command has an entry for each option', async () => {
   }
 })
 
-/** Most lines of these forms run trials or real processes, and their commands have long tests of their own. */
-const SLOW_GROUPS = [RUN_FORMS, REPLAY_FORMS, CLUSTER_FORMS]
-
 for (const [name, forms] of Object.entries(GROUPS))
-  it(`the options of ${name} act, warn or are refused`, SLOW_GROUPS.includes(forms) ? NIGHTLY : LONG, async () => {
+  it(`the options of ${name} act, warn or are refused`, LONG, async () => {
     expect(await unmetExpectations(forms)).toEqual([])
   })
 
 for (const form of Object.values(GROUPS).flat())
-  for (const comparison of form.nightly ?? [])
-    it(`${nameOf(form)}: ${Object.keys(comparison[1]).join(' ')} acts`, NIGHTLY, async () => {
-      expect(await unmetNightly(comparison)).toEqual([])
+  for (const comparison of form.inProcesses ?? [])
+    it(`${nameOf(form)}: ${Object.keys(comparison[1]).join(' ')} acts`, LONG, async () => {
+      expect(await unmetInProcesses(comparison)).toEqual([])
     })
 
 it('a profile causes no warning, and a flag that another one overrides does', LONG, async () => {

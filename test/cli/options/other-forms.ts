@@ -47,7 +47,7 @@ export const CHECK_FORMS: readonly Form[] = [
       --independent`,
     alsoWarns: [['check in/unread', '--no-independent']],
     refuses: OF_DUMPS,
-    nightly: [
+    inProcesses: [
       ['check in/unread', TIME_ACTS],
       ['check in/cycle', { '--budget 1': /limit of 1 step/ }],
     ],
@@ -76,7 +76,7 @@ export const CHECK_FORMS: readonly Form[] = [
     ],
     warns: `${CONFIG} ${OF_KAFKA} ${OF_OTHER_CHECKERS} --follower-reads`,
     refuses: OF_DUMPS,
-    nightly: [['check in/written --model register', TIME_ACTS]],
+    inProcesses: [['check in/written --model register', TIME_ACTS]],
   },
 ]
 
@@ -88,7 +88,7 @@ export const TOOL_FORMS: readonly Form[] = [
       [`report ${RUN}`, REPORTER_ACTS],
       ['report in/runs/copier', { '--token': /^r2-[\w-]+$/m }],
     ],
-    nightly: [
+    inProcesses: [
       [
         'report',
         { '--open': /^file noted.*report\.html/m },
@@ -121,7 +121,7 @@ export const TOOL_FORMS: readonly Form[] = [
         },
       ],
     ],
-    nightly: [['shrink in/unharmed.trial.json --shrink-budget 2', { '--follow': /^FAIL candidate-completeness/m }]],
+    inProcesses: [['shrink in/unharmed.trial.json --shrink-budget 2', { '--follow': /^FAIL candidate-completeness/m }]],
   },
   {
     command: 'diff',
@@ -137,7 +137,7 @@ export const TOOL_FORMS: readonly Form[] = [
       ],
     ],
     alsoWarns: [[`confirm ${tokens.clusters['broker-disk']} --kafka-home missing`, '--no-report']],
-    nightly: [
+    inProcesses: [
       ['confirm own.json', { ...OUT_ACTS, '--tries 2': /^try 1 of 2:/m }, OWN_FAILURE],
       ['confirm own.json', NO_REPORT_ACTS, OWN_FAILURE],
       [
@@ -230,7 +230,7 @@ export const TOOL_FORMS: readonly Form[] = [
       ],
     ],
     warns: '--allow-unisolated --allow-real-servers',
-    nightly: [
+    inProcesses: [
       ['init --config new.mjs -- node in/note.cjs tried', { '--no-try': /^file noted/m }],
       ['init --no-try --config new.mjs -- node in/note.cjs', { '--metadata zookeeper': /^file new.mjs .*zookeeper/m }],
       ['init --no-try --config new.mjs', { '--service in/commits-last.cjs': /^file new.mjs .*commits-last/m }],
@@ -250,7 +250,7 @@ export const TOOL_FORMS: readonly Form[] = [
     command: 'doctor',
     acts: [],
     line: 'doctor',
-    nightly: [
+    inProcesses: [
       ['doctor simulated', { '--json': /"stages"/, '--out logs': /^file logs\//m }],
       ['doctor simulated', CONFIG_ACTS],
       ['doctor simulated', { '--metadata zookeeper': /zookeeper/i }],
@@ -268,7 +268,7 @@ export const TOOL_FORMS: readonly Form[] = [
     command: 'worker',
     acts: [],
     line: 'worker',
-    nightly: [
+    inProcesses: [
       ['worker', { '--redis {redis}': WAITING }, { until: WAITING }],
       ['worker --redis {redis} --jobs 1', { ...CONFIG_ACTS, '--jobs 3': /with 3 threads/ }, { until: WAITING }],
     ],

@@ -5,7 +5,7 @@ import { libraryToken } from '../../../src/campaign/subjects/client/live/library
 import { CONSENT_FLAGS } from '../../../src/cli/isolation-flags.ts'
 import { experimentToken } from '../../../src/stored/tokens/experiment-token.ts'
 import tokens from '../../released/ccbae3c2/tokens.json' with { type: 'json' }
-import type { Form, NightlyComparison } from './form.ts'
+import type { Form, ProcessComparison } from './form.ts'
 import { CLUSTER_BUG_ACTS, CONFIG_ACTS, NO_REPORT_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
 import { CONDITIONS, consented, GENERATING, ISOLATION, PLAN_EFFECTS } from './run-forms.ts'
 import { SCENARIO, SERVICE, SMALL, VARIANT } from './run-forms.ts'
@@ -46,22 +46,22 @@ const DERIVED = `d1${deflateRawSync('{"options":{"chaosMs":700}}').toString('bas
 const CHANGED = '--config in/changed.mjs --no-report'
 const CLUSTER_BUG = `replay abc --workload own --defect KAFKA-13790 --faults crash --brokers 3 ${CHANGED}`
 
-const consents = (line: string): NightlyComparison[] =>
+const consents = (line: string): ProcessComparison[] =>
   CONSENT_FLAGS.map(flag => consented(`${line} --producer '/bin/sh -c :'`, flag))
 
-const comparesRuns = (line: string): NightlyComparison => [
+const comparesRuns = (line: string): ProcessComparison => [
   `${line} --what-if 0`,
   { '--what-if 2': /^file \S+report.json 2 runs/m },
 ]
-const reports = (line: string): NightlyComparison[] => [
+const reports = (line: string): ProcessComparison[] => [
   [line, { ...CONFIG_ACTS, ...OUT_ACTS, '--trace off': PLAN_EFFECTS['--trace off'] }],
   [line, NO_REPORT_ACTS],
 ]
-const waits = (line: string): NightlyComparison[] => [
+const waits = (line: string): ProcessComparison[] => [
   [`${line} --producer 'node in/timing-producer.cjs' --outage 100ms`, { '--outage 6s': /^file noted.*waited/m }],
   [`${line} --producer 'node in/idle.cjs' --recovery 100ms`, { '--recovery 1s': /within 1(?:\.0)? s/ }],
 ]
-const limits = (line: string): NightlyComparison[] =>
+const limits = (line: string): ProcessComparison[] =>
   ['--time 1s', '--max-failures 1'].map(option => [
     `${line} ${LOSING} --progress counter`,
     { [option]: /^2 of \d+:/m },
@@ -73,7 +73,7 @@ function ofPlan(
   line: string,
   effects: Form['acts'][number][1],
   refuses: string,
-  nightly: readonly NightlyComparison[],
+  further: readonly ProcessComparison[],
 ): Form {
   const unused = line.includes('--workload')
     ? `--exotic --fault-rate high --input a --no-risks ${CONDITIONS} ${VARIANT}`
@@ -89,10 +89,10 @@ function ofPlan(
     ],
     warns: `${ISOLATION} ${PROGRAMS} --exact ${unused}`,
     refuses: `${SERVICE} ${refuses}`,
-    nightly: [
+    inProcesses: [
       [`${line} --no-report`, { '--step': /^exit 0[^]*\d\.\d{6}s/ }, { input: 'n\nq\n' }],
       [`${line} --no-report`, { '--inspect-brk 0': /^Debugger listening/m }, { until: /waiting for a debugger/ }],
-      ...nightly,
+      ...further,
     ],
   }
 }
@@ -132,7 +132,7 @@ export const REPLAY_FORMS: readonly Form[] = [
     acts: [[`replay ${releasedToken} --config in/brief.mjs`, REPORTER_ACTS]],
     warns: PROGRAMS,
     refuses: `${OF_SEEDS} ${OF_PLANS} ${SERVICE}`,
-    nightly: [
+    inProcesses: [
       ...reports(`replay ${processToken('kill')}`),
       [`replay ${processToken('crash')} --no-report`, CLUSTER_BUG_ACTS, { preload: 'defect.cjs' }],
       consented(`${IN_NAMESPACE} --isolate`),
@@ -154,7 +154,7 @@ export const REPLAY_FORMS: readonly Form[] = [
     ],
     warns: '--isolate',
     refuses: `${OF_SEEDS} ${OF_PLANS} ${SERVICE}`,
-    nightly: [
+    inProcesses: [
       ...consents(`replay ${tokens.client}`),
       ...waits(`replay ${DELAY}`),
       ...reports(`replay ${tokens.client} ${LOSING}`),
@@ -181,7 +181,7 @@ export const REPLAY_FORMS: readonly Form[] = [
       ['client', CONSUMER_ACTS],
     ],
     warns: '--config other.mjs',
-    nightly: [
+    inProcesses: [
       ...consents('client'),
       ...waits('client --seed a --faults delay'),
       ...limits('client --seed a --faults cut'),
@@ -206,7 +206,7 @@ export const REPLAY_FORMS: readonly Form[] = [
       [`client ${tokens.client}`, CONSUMER_ACTS],
     ],
     warns: '--config other.mjs --faults cut --conditions none --calls all --random 1 --seed b --metadata zookeeper',
-    nightly: [
+    inProcesses: [
       ...consents(`client ${tokens.client}`),
       ...waits(`client ${DELAY}`),
       ...limits(`client ${clientToken('cut', 'before Produce', 'after Produce')}`),

@@ -2,7 +2,7 @@
  * The options of `trial run`, for each kind of subject. Real runs show what reaches plans, processes and files.
  * `--print-config` shows the limits that the campaign receives, and the campaign's own tests show that it keeps them.
  */
-import { type Comparison, each, type Form, type NightlyComparison } from './form.ts'
+import { type Comparison, each, type Form, type ProcessComparison } from './form.ts'
 import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
 
 export const SERVICE = `--feed orders --writes invoices --value {id} --header a=b --env A=b --instances 1 --postgres
@@ -44,7 +44,7 @@ const REPORTING = {
 }
 const RESUME_ACTS = { '--resume': /no such campaign/ }
 
-const watched = (subject: string): NightlyComparison => [
+const watched = (subject: string): ProcessComparison => [
   `run --seed a --jobs 1 --time 1ms ${subject}`,
   { '--watch': /^waiting for changes/m },
   { until: /^waiting for changes/m },
@@ -74,7 +74,7 @@ const OF_PROCESSES = `--isolate ${SCENARIO} ${CONDITIONS} --rounds 2 --no-shrink
 const isolated = (subject: string): Comparison[] =>
   each(`run --seed a --print-config --isolate ${subject}`, '--allow-real-servers')
 /** Without programs on the PATH, isolation is not available. */
-export const consented = (line: string, flag = '--allow-unisolated'): NightlyComparison => [
+export const consented = (line: string, flag = '--allow-unisolated'): ProcessComparison => [
   line,
   { [flag]: /was not started, because without isolation it could change/ },
   { env: { PATH: '{project}', TRIAL_ALLOW_UNISOLATED: '0' } },
@@ -99,7 +99,7 @@ export const RUN_FORMS: readonly Form[] = [
     acts: [...simulated('own', `--fail-on-cluster-bug ${SCENARIO}`), oneTrial('own', { ...PLAN_EFFECTS, ...OUT_ACTS })],
     warns: `${ISOLATION} --exotic ${CONDITIONS} --no-risks ${VARIANT}`,
     refuses: NOT_FOR_SIMULATIONS,
-    nightly: [watched('own --seeds 0')],
+    inProcesses: [watched('own --seeds 0')],
   },
   {
     command: 'run',
@@ -112,7 +112,7 @@ export const RUN_FORMS: readonly Form[] = [
     warns: ISOLATION,
     alsoWarns: [withScenario('simulated', '--fault-rate high')],
     refuses: NOT_FOR_SIMULATIONS,
-    nightly: [watched('simulated --seeds 0')],
+    inProcesses: [watched('simulated --seeds 0')],
   },
   {
     command: 'run',
@@ -131,7 +131,7 @@ export const RUN_FORMS: readonly Form[] = [
     warns: '--seeds 1 --resume',
     alsoWarns: [withScenario('copier', '--rounds 2 --jobs 2')],
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} ${SERVICE}`,
-    nightly: [
+    inProcesses: [
       watched('copier --config in/brief.mjs'),
       consented('run copier --config in/brief.mjs --faults none'),
       [
@@ -167,7 +167,7 @@ export const RUN_FORMS: readonly Form[] = [
     ],
     warns: '--seeds 1 --shrink-budget 9 --jobs 2 --config other.mjs',
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} --resume`,
-    nightly: [
+    inProcesses: [
       watched('-- node -e 0'),
       consented('run --faults none -- /bin/sh -c :'),
       [
@@ -190,7 +190,7 @@ export const RUN_FORMS: readonly Form[] = [
       ['run --seed a --print-config simulated copier', { '--faults kill': /"faults": \[\s*"kill"\s*\]/ }],
     ],
     refuses: `${NOT_FOR_PROCESSES} ${SERVICE}`,
-    nightly: [
+    inProcesses: [
       watched('simulated copier --seeds 0 --config in/brief.mjs'),
       consented(`${BOTH} --config in/brief.mjs`),
       [BOTH, { ...REPORTING, ...RESUME_ACTS }],
@@ -209,7 +209,7 @@ export const RUN_FORMS: readonly Form[] = [
     alsoWarns: [['run own --backend kafka --print-config', '--fail-on-cluster-bug --faults clock']],
     refuses: `${SERVICE} ${SIMULATOR} ${REPEATABLE} ${SCENARIO} ${RUNNING} --rounds 2 --metadata zookeeper
       --checkers invariants`,
-    nightly: [
+    inProcesses: [
       watched('bank --backend kafka --seeds 1 --list'),
       [ON_KAFKA, { ...REPORTING, ...RESUME_ACTS }],
       [ON_KAFKA, { '--list': /^\w+ own: \d+ operations/m }],

@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { SMALL } from '../../plan/fixture.ts'
 import { emptyFolder, filesIn, removeFolders, trials } from '../run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
 const planFile = (change: object): string => JSON.stringify({ format: 1, build: 'b', plan: { ...SMALL, ...change } })
 
 describe('trial corpus add', () => {
-  it('keeps the note of a plan that is added again, and does not replace another plan', LONG, async () => {
+  it('keeps the note of a plan that is added again, and does not replace another plan', GUARD, async () => {
     const cwd = emptyFolder()
     writeFileSync(join(cwd, 'one.json'), planFile({}))
     writeFileSync(join(cwd, 'other.json'), planFile({ rootKey: 2 }))
@@ -59,7 +59,7 @@ describe('trial corpus run', () => {
 describe('trial corpus prune', () => {
   it(
     'moves away what is no plan, under a name that is free, and leaves plans of workloads that are not here',
-    LONG,
+    GUARD,
     async () => {
       const cwd = emptyFolder()
       const files = {

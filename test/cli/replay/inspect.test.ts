@@ -17,7 +17,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { serviceIn } from '../../../src/service/hosting/workload/define-service.ts'
 import { replayToken } from '../../../src/api/vitest/index.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { folderWith } from '../project-folder.ts'
 import { MAIN, type Outcome, removeFolders, trial } from '../run-cli.ts'
 
@@ -129,7 +129,7 @@ describe('a replay of a service', LONG, () => {
     plain = await trial(cwd, ...REPLAY, '--verbose')
   }, 300_000)
 
-  it('prints its console output to standard error, with virtual times and without secrets', () => {
+  it('prints its console output to standard error, with virtual times and without secrets', GUARD, () => {
     expect(plain.stderr).toMatch(LOGGED)
     expect(plain.stdout).not.toContain('fee 10')
     expect(plain.code).toBe(0)

@@ -2,13 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { emptyFolder, type Outcome, removeFolders, trials } from '../run-cli.ts'
 import { QUICK, speakerConfig } from '../speaker.ts'
 
 afterAll(removeFolders)
 
-describe('a run that is kept with --out', NIGHTLY, () => {
+describe('a run that is kept with --out', LONG, () => {
   const cwd = emptyFolder()
   const outcomes = new Map<string, Outcome>()
   let token = ''

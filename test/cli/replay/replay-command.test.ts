@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import { withReplayCommand } from '../../../src/cli/replay-command.ts'
 import { findSource } from '../../../src/campaign/replay/find-target.ts'
 import { trialCommand } from '../../../src/replay/shell-command.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import tokens from '../../released/ccbae3c2/tokens.json' with { type: 'json' }
 import { emptyFolder, MAIN, paste, removeFolders, trial } from '../run-cli.ts'
 import { QUICK, speakerConfig } from '../speaker.ts'
@@ -38,7 +38,7 @@ it.each(['copier', 'client'])('the name of the folder %s stands for its recordin
   expect(findSource(name, [OUT], expect.fail)).toBe(join(OUT, name))
 })
 
-it('the command at a terminal replays the failure and leads to the token that CI gets', NIGHTLY, async () => {
+it('the command at a terminal replays the failure and leads to the token that CI gets', LONG, async () => {
   const cwd = emptyFolder()
   writeFileSync(join(cwd, 'own.ts'), speakerConfig("'wrong'"))
   writeFileSync(join(cwd, 'terminal.cjs'), 'Object.assign(process.stdout, { isTTY: true, columns: 60 })')
@@ -54,7 +54,7 @@ it('the command at a terminal replays the failure and leads to the token that CI
   expect(field('replay', (await atTerminal(command, 'true')).stdout)).toContain(token)
 })
 
-it("the replay of a cluster's lost records begins with the loss", NIGHTLY, async () => {
+it("the replay of a cluster's lost records begins with the loss", LONG, async () => {
   const replayed = await trial(emptyFolder(), 'replay', Object.values(tokens.clusters)[0]!, '--no-report')
   expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^SEEN (lost-write|unseen) /) })
 })
@@ -70,7 +70,7 @@ it.each([
   'kafka-10471-torn-log-taken-for-clean',
   'kafka-5829-no-snapshot-left',
   'kafka-9144-marker-is-no-activity',
-])('%s shrinks to a token that replays in an empty folder', NIGHTLY, async name => {
+])('%s shrinks to a token that replays in an empty folder', LONG, async name => {
   const cwd = emptyFolder()
   const shrunk = await trial(cwd, 'shrink', resolve(`test/corpus/${name}.trial.json`), '--shrink-budget', '10')
   const page = join(cwd, field('report', shrunk.stdout))

@@ -15,7 +15,7 @@ import { CLUSTER_FAMILIES } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { serviceIn } from '../../../src/service/hosting/workload/define-service.ts'
 import { findWorkload } from '../../../workloads/index.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { emptyFolder, ENTRY, filesIn, type Outcome, paste, removeFolders, trials } from '../run-cli.ts'
 
 afterAll(removeFolders)
@@ -86,7 +86,7 @@ const endingOf = ({ seed, digest, verdict, failure }: TrialRecord) => ({
   digest: failure?.digest ?? digest,
 })
 
-describe('printed seeds and commands', NIGHTLY, () => {
+describe('printed seeds and commands', LONG, () => {
   it('of all reporters and reports replay, also those of a merged shard and of long plans', async () => {
     const cwd = project()
     const copy = project()
@@ -111,7 +111,7 @@ describe('printed seeds and commands', NIGHTLY, () => {
     for (const outcome of outcomes.slice(2)) expect(known).toContainEqual(ending(outcome))
   })
 
-  it('of a trial that the search has derived replay, and wrong uses get a hint', NIGHTLY, async () => {
+  it('of a trial that the search has derived replay, and wrong uses get a hint', async () => {
     const cwd = project()
     const copy = project()
     const plans = [{ workload: 'idle', seed: 'parent', variations: [{ kind: 'redraw', dice: 7 }] }]
@@ -131,7 +131,7 @@ describe('printed seeds and commands', NIGHTLY, () => {
     expect(wrong.map(({ code }) => code)).toEqual([64, 64, 64])
   })
 
-  it('of runTrials replay', NIGHTLY, async () => {
+  it('of runTrials replay', async () => {
     const cwd = project()
     const copy = project()
     const suite = `import { runTrials } from ${JSON.stringify(ENTRY.replace('index.js', 'api/vitest/index.js'))}

@@ -4,7 +4,7 @@ import { Stepper } from '../../../src/cli/step/stepper.ts'
 import { virtualTime } from '../../../src/cli/suggest.ts'
 import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
 import { corpusFile, tracedPlan } from '../../reports/trace/traced-plan.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { emptyFolder, filesIn, inShell, removeFolders, trial, trials } from '../run-cli.ts'
 import { trialError } from '../../trial-error.ts'
 
@@ -100,7 +100,7 @@ describe('trial replay', () => {
 })
 
 describe('trial why', () => {
-  it('prints the chain to what broke, or to an event, and names the next event where none is', NIGHTLY, async () => {
+  it('prints the chain to what broke, or to an event, and names the next event where none is', LONG, async () => {
     const cwd = emptyFolder()
     const [broke, event, none] = await trials(
       [[], ['--event', '5.1021s'], ['--event', '3.1s']].map(args => ({

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { emptyFolder, ENTRY, MAIN, removeFolders, sharedProcess } from '../run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { COMPILER_FLAGS } from '../../setup/v8-flags.ts'
 import { count } from '../../../src/base/text/words.ts'
 
@@ -64,7 +64,7 @@ describe('a campaign that is killed', LONG, () => {
     finished = linesIn(lines)
   }, 120_000)
 
-  it('is not passed when its file is merged', async () => {
+  it('is not passed when its file is merged', { ...GUARD, timeout: 60_000 }, async () => {
     const merged = await trial(cwd, 'merge', 'lines.jsonl', '--reporter', 'junit')
     expect(merged.code).toBe(1)
     expect(merged.stdout).toMatch(/^<\?xml/)
@@ -73,7 +73,7 @@ describe('a campaign that is killed', LONG, () => {
     )
     // The summary leaves standard output to the XML.
     expect(merged.stderr).toMatch(/^\d trials?: /m)
-  }, 60_000)
+  })
 
   it('goes on with the trials that have no result yet, and ends as if nothing had happened', async () => {
     const { code, stdout } = await trial(cwd, 'run', '--resume', '--progress', 'none')
@@ -106,7 +106,7 @@ describe('a campaign that is interrupted', () => {
   })
 })
 
-it('reports only the first failure with -x 1, on one worker and on two workers', NIGHTLY, async () => {
+it('reports only the first failure with -x 1, on one worker and on two workers', LONG, async () => {
   const cwd = folder()
   const reported = async (jobs: string): Promise<object> => {
     const args = ['doomed', ...FLAGS, '-x', '1', '--jobs', jobs, '--no-report', '--reporter', 'json']
@@ -124,7 +124,7 @@ it('names the limit of failures in the header of a campaign without another limi
 })
 
 describe('shards', LONG, () => {
-  it('give one summary and one exit code; a missing one is named', async () => {
+  it('give one summary and one exit code; a missing one is named', { ...GUARD, timeout: 120_000 }, async () => {
     const cwd = folder()
     const shard = (index: number) =>
       trial(cwd, 'run', 'fine', '--seeds', '2', '--shard', `${index}/2`, ...FLAGS, '--reporter', `jsonl=${index}.jsonl`)
@@ -142,7 +142,7 @@ describe('shards', LONG, () => {
       code: 4,
       stdout: expect.stringContaining('shard 2/2 of the campaign with base seed d is missing: give its file, too\n'),
     })
-  }, 120_000)
+  })
 })
 
 it('runs services in the time zone of containers, whatever that of the machine', LONG, async () => {

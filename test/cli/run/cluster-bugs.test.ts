@@ -6,7 +6,7 @@ import { afterAll, expect, it, vi } from 'vitest'
 import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial, trials } from '../run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -37,7 +37,7 @@ writeFileSync(
 
 const RUN = '--defect KAFKA-13790 --fault-rate high --seed a --jobs 1 --no-shrink'
 
-it('is told apart in every reporter, and stops neither the run nor --until-failure', NIGHTLY, async () => {
+it('is told apart in every reporter, and stops neither the run nor --until-failure', LONG, async () => {
   const names = ['json', 'jsonl', 'junit', 'markdown', 'github', 'agent', 'html', 'line']
   const reporters = ['pretty', ...names.map(name => `${name}=out.${name}`)].join(',')
   const run = await trial(folder, ...`run right ${RUN} --until-failure --seeds 2 --reporter ${reporters}`.split(' '))
@@ -78,7 +78,7 @@ it("fails on request, and hides no finding about the user's code", LONG, async (
   })
 })
 
-it('is a warning in a test suite, unless that asks for a failure', NIGHTLY, async () => {
+it('is a warning in a test suite, unless that asks for a failure', LONG, async () => {
   const { runTrials } = await import(pathToFileURL(join(ENTRY, '../api/vitest/index.js')).href)
   const { right: workload } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
   const faults = { defect: ['KAFKA-13790'], faultRate: 'high' }

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { folderWith } from '../project-folder.ts'
 import { filesIn, removeFolders, trial } from '../run-cli.ts'
 
@@ -28,7 +28,7 @@ async function run(cwd: string, ...more: string[]) {
 
 const stores = (cwd: string): string[] => filesIn(join(cwd, 'out')).filter(path => path.includes('failures-'))
 
-it('replays a failure until it passes, but only with its own options', NIGHTLY, async () => {
+it('replays a failure until it passes, but only with its own options', LONG, async () => {
   const cwd = folderWith(workload("[{ anomaly: 'always', title: 'This check always fails.' }]"))
   const { seed, report } = (await run(cwd, ...SMALL)).failures[0]!
   folderWith(workload("[{ anomaly: 'other', title: 'Another check fails.' }]"), cwd)

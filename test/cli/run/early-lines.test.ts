@@ -14,7 +14,7 @@ import { TestOutput } from '../../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../../src/api/vitest/test-request.ts'
 import { seedOf } from '../../../src/stored/seeds/portable-seed.ts'
 import { decodeToken } from '../../../src/stored/tokens/decode-token.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { emptyFolder, ENTRY, paste, removeFolders, trialAfter } from '../run-cli.ts'
 
 afterAll(removeFolders)
@@ -91,12 +91,9 @@ describe('a simulated service that gives up a call', LONG, () => {
     return { cwd, ...(await trialAfter(first, cwd, 'run', ...usual, ...flags)) }
   }
 
-  it.skipIf(process.platform === 'win32')(
-    'leaves a token after two interrupts, which replays it',
-    NIGHTLY,
-    async () => {
-      // The clock moves on, or else the second signal would count as the same key.
-      const { cwd, code, stdout, stderr } = await run(`const [write, now] = [process.stderr.write, Date.now]
+  it.skipIf(process.platform === 'win32')('leaves a token after two interrupts, which replays it', async () => {
+    // The clock moves on, or else the second signal would count as the same key.
+    const { cwd, code, stdout, stderr } = await run(`const [write, now] = [process.stderr.write, Date.now]
       process.stderr.write = text => {
         if (text.startsWith('found')) {
           process.once('SIGINT', () => interrupt(Date.now = () => now() + 1000))
@@ -104,17 +101,16 @@ describe('a simulated service that gives up a call', LONG, () => {
         }
         return write.call(process.stderr, text)
       }`)
-      expect([code, stdout.includes('FAIL')], stderr).toEqual([130, false])
-      // The announcement has the seed, and the interrupt prints the token.
-      const commands = stderr.match(/node \S+ replay .*/g) ?? []
-      expect(
-        commands.map(command => tokensIn(command).length),
-        stderr,
-      ).toEqual([1])
-      const replayed = await paste(cwd, `${commands[0]} --no-report`)
-      expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
-    },
-  )
+    expect([code, stdout.includes('FAIL')], stderr).toEqual([130, false])
+    // The announcement has the seed, and the interrupt prints the token.
+    const commands = stderr.match(/node \S+ replay .*/g) ?? []
+    expect(
+      commands.map(command => tokensIn(command).length),
+      stderr,
+    ).toEqual([1])
+    const replayed = await paste(cwd, `${commands[0]} --no-report`)
+    expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
+  })
 
   it.skipIf(process.platform === 'win32')('reports the smallest plan once after one interrupt', async () => {
     const source = `const { emit } = Worker.prototype

@@ -6,6 +6,7 @@ import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
 import { experimentToken } from '../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../run-cli.ts'
+import { GUARD } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -150,7 +151,7 @@ it.each([
   })
 })
 
-it('fails for another loss in the same trial, and does not shrink it into the expected one', async () => {
+it('fails for another loss in the same trial, and does not shrink it into the expected one', GUARD, async () => {
   const { code, text } = await run('skips', KILL, '--seeds', '1')
   expect(code, text).toBe(1)
   expect(text).not.toContain("cause: 'commit-before-work'")

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { UNHARMED } from '../../trial/follow/unharmed-plan.ts'
 import { emptyFolder, removeFolders, trials } from '../run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
-it('shrinks a failure for clients instead of that of a monitor, and names the monitor', NIGHTLY, async () => {
+it('shrinks a failure for clients instead of that of a monitor, and names the monitor', LONG, async () => {
   const cwd = emptyFolder()
   writeFileSync(join(cwd, 'unharmed.trial.json'), JSON.stringify({ format: 1, plan: UNHARMED }))
   const shrink = ['shrink', 'unharmed.trial.json', '--shrink-budget', '2']

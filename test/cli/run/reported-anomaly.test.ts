@@ -1,12 +1,12 @@
 /** Tests that a run with several violations is replayed as the one that was reported. */
 import { resolve } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { emptyFolder, removeFolders, trial } from '../run-cli.ts'
 
 afterAll(removeFolders)
 
-it('the token, the plan file and the run folder keep the reported anomaly', NIGHTLY, async () => {
+it('the token, the plan file and the run folder keep the reported anomaly', LONG, async () => {
   const cwd = emptyFolder()
   // The first violation of this plan is `unseen`.
   const plan = resolve('test/corpus/kip-101-truncation-to-high-watermark.trial.json')

@@ -1,5 +1,5 @@
 /** Tests which existing files a reporter may replace. */
-// @module-tag long
+// @module-tag guard
 import { cpSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'

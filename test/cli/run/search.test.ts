@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { RELEASES } from '../../../src/stored/migrations/releases.ts'
 import { emptyFolder, removeFolders, trial, trials } from '../run-cli.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -22,7 +22,7 @@ function linesIn(cwd: string, name: string): Line[] {
   return lines.map(line => JSON.parse(line) as Line).sort((a, b) => a.index - b.index)
 }
 
-it('saves a corpus with which a later campaign begins, and merges a shard that has no block', NIGHTLY, async () => {
+it('saves a corpus with which a later campaign begins, and merges a shard that has no block', LONG, async () => {
   const cwd = emptyFolder()
   const learn = [...SMALL, '--seeds', '50', '--corpus', 'c.json']
   writeFileSync(join(cwd, 'none.json'), '{"corpusFormat":1,"plans":[]}')
@@ -57,13 +57,13 @@ it('resumes a campaign with the search that it began with', async () => {
   expect(JSON.parse(stdout)).toMatchObject({ baseSeed: 's', search: 'learning' })
 })
 
-oneIn(5).each([
+it.each([
   [['--search', 'lerning'], "did you mean 'learning'"],
   [['--search', 'random', '--save-corpus', 'c.json'], 'a random search has no corpus'],
   [['--corpus', 'absent.json'], "cannot read a corpus from 'absent.json'"],
   [['--corpus', 'wrong.json'], "'wrong.json' is no corpus of format 1"],
   [['--save-corpus', 'absent/c.json'], 'absent/c.json'],
-])('refuses %j before any trial', async (flags, message) => {
+])('refuses %j before any trial', LONG, async (flags, message) => {
   const cwd = emptyFolder()
   const plans = [{ workload: 'bank', seed: 's', variations: [{ kind: 'branch', dice: 1 }] }]
   writeFileSync(join(cwd, 'wrong.json'), JSON.stringify({ corpusFormat: 1, plans }))

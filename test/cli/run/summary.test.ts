@@ -9,7 +9,7 @@ import type { TrialRecord } from '../../../src/campaign/trial-record.ts'
 import { wrappedLine } from '../../../src/base/text/wrap.ts'
 import { keepCampaignPage } from '../../../src/stored/run-folders/campaign-page.ts'
 import type { Sweep } from '../../../src/plan/sweep/sweep.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { OUR_TERMS } from '../our-terms.ts'
 import { RELEASED } from '../options/programs.ts'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial } from '../run-cli.ts'
@@ -84,7 +84,7 @@ it.each<[string, Partial<Sweep>]>([
   expect((await merged([{ pass, sideEffects: COUNTS }])).stdout).toContain(`delay (${remedy}`)
 })
 
-it('a pass names the programs that no shard has hit', async () => {
+it('a pass names the programs that no shard has hit', GUARD, async () => {
   const shards = [
     ['api', 'mailer'],
     ['mailer', 'worker'],
@@ -95,7 +95,7 @@ it('a pass names the programs that no shard has hit', async () => {
   ])
 })
 
-it('a service does not pass beside an unknown trial, and each such trial is printed', async () => {
+it('a service does not pass beside an unknown trial, and each such trial is printed', GUARD, async () => {
   const unknown = ['no luck 1', 'no luck 2', 'no time'].map(reason => ({ verdict: 'unknown', reason }) as const)
   const trials = [{ sideEffects: COUNTS }, ...unknown]
   const words = /luck|no time|PASS|UNKNOWN/g
@@ -123,7 +123,7 @@ it('calls a fault untried only if no trial has failed, since a failing trial may
   expect(stdout.match(/kill|1 invalid/g)).toEqual(['1 invalid'])
 })
 
-it('the page of a campaign replaces an earlier one, but no file of the user', () => {
+it('the page of a campaign replaces an earlier one, but no file of the user', GUARD, () => {
   const out = emptyFolder()
   const warnings = [] as string[]
   const keep = (html: string) => keepCampaignPage(out, html, sentence => warnings.push(sentence))
@@ -157,7 +157,7 @@ describe('a simulated service', () => {
     expect(page).toMatch(/before Produce bills[^]*messages not encoded/)
   })
 
-  it('fails with at most 5 further lines', NIGHTLY, async () => {
+  it('fails with at most 5 further lines', async () => {
     expectBriefFailure(await run(emptyFolder(), "env: { MOODS: 'drops' }"))
   })
 })

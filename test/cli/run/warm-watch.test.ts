@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { type Aspect, stateOf } from '../../../src/campaign/subjects/simulation/executors/file-uses.ts'
 import { WatchedFiles } from '../../../src/cli/watch/watched-files.ts'
-import { variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { COMPILER_FLAGS } from '../../setup/v8-flags.ts'
 import { folderWith, type ProjectFiles } from '../project-folder.ts'
 import { MAIN, removeFolders } from '../run-cli.ts'
@@ -62,8 +62,9 @@ const COLD_EDITS: readonly (readonly [ProjectFiles, string])[] = [
   ],
 ]
 
-variants.each([1, COLD_EDITS.length])(
+it.each([1, COLD_EDITS.length])(
   'sees every edit, and restarts only where it must (restarts: %i)',
+  LONG,
   async count => {
     const cwd = folderWith(PROJECT)
     const flags =

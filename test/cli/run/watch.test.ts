@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest'
 import { withImports } from '../../../src/base/files/imported-files.ts'
 import { folderWith } from '../project-folder.ts'
 import { MAIN, removeFolders } from '../run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -34,7 +34,7 @@ it('finds what a config file imports, also with mistakes, and no installed packa
   ])
 })
 
-it('runs again after a change, with the same seed, until it is interrupted', NIGHTLY, async () => {
+it('runs again after a change, with the same seed, until it is interrupted', LONG, async () => {
   const folder = folderWith({
     'trial.config.ts': "import { ops } from './ops.ts'\nexport default { run: { ops } }",
     'ops.ts': 'export const ops = 7',

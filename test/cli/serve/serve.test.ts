@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { encodeFrame } from '../../../src/kafka/protocol/frame-bytes.ts'
 import { emptyFolder, inShell, removeFolders, trial, trialAfter } from '../run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -111,7 +111,7 @@ const LARGE_REQUEST = `
   const socket = require('node:net').connect(port, host, () => socket.write(request))
   socket.on('data', () => socket.destroy())`
 
-it('keeps the only copy of a session when the disk is too full for its report', LONG, async () => {
+it('keeps the only copy of a session when the disk is too full for its report', GUARD, async () => {
   const folder = emptyFolder()
   writeFileSync(join(folder, 'client.cjs'), LARGE_REQUEST)
   const outcomes = ['100 whole', '40 cut'].map(async limit => {

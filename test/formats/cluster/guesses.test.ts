@@ -1,5 +1,5 @@
 /** Input that is not read, and placements that are not given, leave answers open until something settles them. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import { settingLines } from '../../../src/formats/cluster/setting-syntax.ts'
 import { trialError } from '../../trial-error.ts'

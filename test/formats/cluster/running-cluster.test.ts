@@ -8,7 +8,7 @@ import type { ClusterFacts, DescribedCluster } from '../../../src/config/describ
 import { checkAlternatives } from '../../../src/campaign/subjects/cluster-config/alternatives.ts'
 import { summaryOf } from '../../../src/campaign/subjects/cluster-config/summary.ts'
 import { classesOf } from '../../../src/campaign/subjects/cluster-config/topic-classes.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
 import { trialsOf } from '../../campaign/subjects/cluster-config/described.ts'
 import { doubtsIn, type Files, layoutOf, read } from './cluster-files.ts'
@@ -179,13 +179,13 @@ it.each(['kafka:\n  replicaCount: 3\n', 'resource "a" "b" {\n  text = <<END\nmin
 it.each<[ClusterFacts, 'broker' | 'rack', string]>([
   [{ disks: 'persistent' }, 'broker', 'unknown'],
   [{ disks: 'persistent', set: { acks: 'all' } }, 'broker', 'valid'],
-])('with %j, a requirement about a %s is %s', NIGHTLY, async (facts, group, verdict) => {
+])('with %j, a requirement about a %s is %s', LONG, async (facts, group, verdict) => {
   const trials = trialsOf(read({ s: snapshot.replace(/\{"name":"(?:clicks|logs)".*\n/g, '') }, facts))
   const met = { requirement: group, verdict: 'valid', reasons: [] } as const
   expect(await checkAlternatives({ group, isOnlyLoss: true }, met, trials)).toMatchObject({ verdict })
 })
 
-it('does not let a restart pass on the guess that disks are persistent', NIGHTLY, async () => {
+it('does not let a restart pass on the guess that disks are persistent', LONG, async () => {
   const met = { requirement: 'restart', verdict: 'valid', reasons: [] } as const
   const verdictWith = async (facts: ClusterFacts): Promise<string> => {
     const trials = trialsOf(read({ snapshot }, { ...facts, set: { acks: 'all' } }))

@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import type { Diagnosis } from '../../../src/init/doctor/diagnose.ts'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { configIn, type Files, installed, program } from '../projects.ts'
-import { LONG, NIGHTLY, variants } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { givenEnv, givenSetup } from '../../../src/init/given/given-input.ts'
 
 afterAll(removeFolders)
@@ -35,7 +35,7 @@ async function doctor(cwd: string) {
 
 const NEEDS_LICENCE = "if (!process.env.LICENCE_CODE) throw new Error('LICENCE_CODE is not set')"
 
-it('names the variable at which a service ends, and masks its log', LONG, async () => {
+it('names the variable at which a service ends, and masks its log', GUARD, async () => {
   const before = `console.log(process.env.API_TOKEN); ${NEEDS_LICENCE}`
   const cwd = project({ before }, "entry: './main.js', envFile: './local.txt'", {
     'local.txt': 'API_TOKEN=hunter2-of-us',
@@ -52,8 +52,9 @@ it('names the variables whose defaults an idle service has used', LONG, async ()
   expect(await doctor(project({ before }))).toMatchObject({ code: 2, failed: 'connected', defaulted: ['APP_ROLE'] })
 })
 
-variants.each(['for (;;);', 'for (;;) await JSON.parse("1")'])(
+it.each(['for (;;);', 'for (;;) await JSON.parse("1")'])(
   'stops the loop %s, and names its line',
+  LONG,
   async handler => {
     const cwd = project({ handler })
     const line = readFileSync(join(cwd, 'main.js'), 'utf8').split(handler)[0]!.split('\n').length
@@ -94,13 +95,13 @@ it.each<[string, Parameters<typeof project>, string, string]>([
     'wrote',
     'seed: id => ({ labels: { id } })',
   ],
-])('names the line for %s', NIGHTLY, async (_, given, failed, line) => {
+])('names the line for %s', LONG, async (_, given, failed, line) => {
   const result = await doctor(project(...given))
   expect(result, result.all).toMatchObject({ code: 2, failed })
   expect(result.lines[0]).toContain(line)
 })
 
-it('lists empty tables, unset variables and repeated errors of a service that works', NIGHTLY, async () => {
+it('lists empty tables, unset variables and repeated errors of a service that works', LONG, async () => {
   const handler =
     `await pool.query('SELECT count(*) FROM limits'); ` +
     `console.error('ERROR no limit for', record.parcelId); ${INSERT}`
@@ -125,14 +126,14 @@ it('does not wait for the second crash of a real process that starts slowly', LO
 
 it.each(["entry: './main.js'", "command: ['node', 'main.js']"])(
   'is printed by a run whose baseline fails: %s',
-  NIGHTLY,
+  LONG,
   async fields => {
     const { code, stdout } = await trial(project({ before: NEEDS_LICENCE }, fields), 'run', '--jobs', '1')
     expect([code, stdout]).toEqual([2, expect.stringContaining("env: { LICENCE_CODE: 'VALUE' },")])
   },
 )
 
-it('ends init with 2 for a sample without an effect, although other input works', NIGHTLY, async () => {
+it('ends init with 2 for a sample without an effect, although other input works', LONG, async () => {
   const cwd = installed({
     'a.json': '{"parcelId":1}',
     'main.js': program({ topics: "['parcels', 'letters']", handler: `if (topic === 'letters') ${CALL}` }),
@@ -144,7 +145,7 @@ it('ends init with 2 for a sample without an effect, although other input works'
 it.each([
   ['after the migrations that it needs', 'INSERT INTO parcels VALUES (1)', true],
   ['in place of migrations that would make it fail', PARCELS, false],
-])('lets init run a setup command %s', NIGHTLY, async (_, sql, hasMigrations) => {
+])('lets init run a setup command %s', LONG, async (_, sql, hasMigrations) => {
   const cwd = installed({
     'schema.sql': PARCELS,
     'vars.txt': 'LICENCE_CODE=hunter2-of-us',
@@ -170,7 +171,7 @@ it('refuses a secret in --env', () => {
   expect(givenEnv({ JWT_SECRET: 'test' })).toEqual({ JWT_SECRET: 'test' })
 })
 
-it('provides the database that only a setup command has asked for', NIGHTLY, async () => {
+it('provides the database that only a setup command has asked for', LONG, async () => {
   const connect = "const pool = new (require('p' + 'g').Pool)({ host: 'db', user: 'me' })"
   const cwd = installed({
     'prepare.js': `${connect}; pool.query('${PARCELS}').then(() => pool.end())`,
@@ -180,27 +181,23 @@ it('provides the database that only a setup command has asked for', NIGHTLY, asy
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringContaining('postgres: true')])
 })
 
-it('takes no mask for the name of a missing variable', NIGHTLY, async () => {
+it('takes no mask for the name of a missing variable', LONG, async () => {
   const fields = "entry: './main.js', envFile: './local.txt'"
   const cwd = project({ handler: 'console.log(process.env.PAY_KEY)' }, fields, { 'local.txt': 'PAY_KEY=hunter2-of-us' })
   expect((await doctor(cwd)).advice.map(({ field }) => field)).toEqual(['samples'])
 })
 
-it(
-  'gives only the entry for a field that the config has, and never offers a file for production',
-  NIGHTLY,
-  async () => {
-    const files = { '.env.production': 'MODE=live' }
-    const cwd = project(
-      { before: 'if (!process.env.MODE) process.exit(1)' },
-      "entry: './main.js', env: { A: '1' }",
-      files,
-    )
-    expect((await doctor(cwd)).advice).toMatchObject([{ into: 'env', line: "NAME: 'VALUE'," }])
-  },
-)
+it('gives only the entry for a field that the config has, and never offers a file for production', LONG, async () => {
+  const files = { '.env.production': 'MODE=live' }
+  const cwd = project(
+    { before: 'if (!process.env.MODE) process.exit(1)' },
+    "entry: './main.js', env: { A: '1' }",
+    files,
+  )
+  expect((await doctor(cwd)).advice).toMatchObject([{ into: 'env', line: "NAME: 'VALUE'," }])
+})
 
-it('does not call a service working that only writes dead letters', NIGHTLY, async () => {
+it('does not call a service working that only writes dead letters', LONG, async () => {
   const before = 'const producer = kafka.producer(); await producer.connect()'
   const handler = "await producer.send({ topic: 'parcels-dlq', messages: [{ value: message.value }] })"
   expect(await doctor(project({ before, handler }))).toMatchObject({ code: 2, failed: 'wrote' })
@@ -213,7 +210,7 @@ it('says that the feed of an unfinished config is a placeholder', LONG, async ()
   expect(result).toMatchObject({ code: 2, failed: 'subscribed', reason: expect.stringContaining('placeholder') })
 })
 
-it('names the program that has ended at a removed request version', NIGHTLY, async () => {
+it('names the program that has ended at a removed request version', LONG, async () => {
   // This is CreateTopics in version 1, without topics.
   const legacy = `const [host, port] = ${BROKERS}[0].split(':')
     require('net').connect(+port, host).on('close', () => process.exit(1)).resume()
@@ -223,7 +220,7 @@ it('names the program that has ended at a removed request version', NIGHTLY, asy
   expect(result).toMatchObject({ code: 2, reason: expect.stringContaining('legacy'), advice: [{ field: 'metadata' }] })
 })
 
-it('leaves a text of a missing row to the user, since the service may read it as an enum', NIGHTLY, async () => {
+it('leaves a text of a missing row to the user, since the service may read it as an enum', LONG, async () => {
   const handler = `if ((await pool.query('SELECT * FROM labels WHERE id = $1', [record.parcelId])).rowCount) ${INSERT}`
   const tables = WITH_TABLES('CREATE TABLE labels (id int PRIMARY KEY, status text NOT NULL)')
   expect((await doctor(project({ before: POOL, handler }, tables))).lines[0]).toContain("status: 'VALUE'")

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, sharedProcess } from '../../cli/run-cli.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { configIn, installed, program } from '../projects.ts'
 
 afterAll(removeFolders)
@@ -12,7 +12,7 @@ const trial = sharedProcess()
 
 const POST = "fetch('http://post.test/labels', { method: 'POST', body: JSON.stringify(data) })"
 
-it('learns types from PostgreSQL, and seeds only the rows that a result needs', NIGHTLY, async () => {
+it('learns types from PostgreSQL, and seeds only the rows that a result needs', LONG, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TYPE speed AS ENUM ('slow', 'fast');
       CREATE TABLE senders (id uuid PRIMARY KEY, email text NOT NULL UNIQUE);
@@ -43,7 +43,7 @@ it('learns types from PostgreSQL, and seeds only the rows that a result needs', 
   expect(code).toBe(0)
 })
 
-it('seeds numbers and flags by what the service does with them, whatever their names are', NIGHTLY, async () => {
+it('seeds numbers and flags by what the service does with them, whatever their names are', LONG, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TABLE wards (id text PRIMARY KEY, beds int NOT NULL DEFAULT 0, taken int NOT NULL,
         admits boolean DEFAULT false, shut boolean DEFAULT false);
@@ -60,7 +60,7 @@ it('seeds numbers and flags by what the service does with them, whatever their n
   expect(code).toBe(0)
 })
 
-it('seeds reference data and full rows, and goes on when failed records have used up the pool', NIGHTLY, async () => {
+it('seeds reference data and full rows, and goes on when failed records have used up the pool', LONG, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TABLE users (id integer GENERATED ALWAYS AS IDENTITY PRIMARY KEY, wants boolean DEFAULT false);
       CREATE TABLE texts (code text PRIMARY KEY, body text NOT NULL);
@@ -81,7 +81,7 @@ it('seeds reference data and full rows, and goes on when failed records have use
   expect(code).toBe(0)
 })
 
-it('learns headers, responses and late batches, and leaves a topic unchecked that only fails', NIGHTLY, async () => {
+it('learns headers, responses and late batches, and leaves a topic unchecked that only fails', LONG, async () => {
   const cwd = installed({
     'main.js': program({
       topics: "['quotes', 'batches', 'signed']",
@@ -105,7 +105,7 @@ it('learns headers, responses and late batches, and leaves a topic unchecked tha
   expect(stdout).toContain('topic signed.failed')
 })
 
-it('gives a token to a service that reads one, although it also works without', NIGHTLY, async () => {
+it('gives a token to a service that reads one, although it also works without', LONG, async () => {
   const cwd = installed({
     'main.js': program({
       before: 'let token',
@@ -120,7 +120,7 @@ it('gives a token to a service that reads one, although it also works without', 
   expect(configIn(cwd)).toMatch(/responses: \{ 'POST login.test\/jwt': \{ access_token: '/)
 })
 
-it("encodes records with the project's schema, and makes the topic that they lead to", NIGHTLY, async () => {
+it("encodes records with the project's schema, and makes the topic that they lead to", LONG, async () => {
   const fields = [
     { name: 'tripId', type: 'string' },
     { name: 'metres', type: 'int' },

@@ -7,7 +7,7 @@ import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { storedCampaign } from '../../../src/campaign/campaign-state.ts'
 import { readExperimentToken } from '../../../src/stored/tokens/experiment-token.ts'
 import { removeFolders } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { itReadsSeeds, itRecognises } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
 import seeds from './seeds.json' with { type: 'json' }
@@ -64,7 +64,7 @@ it('a token, a plan and a recording get their secret from the environment', LONG
   )
 })
 
-it('the token of a real process starts it with the secret', NIGHTLY, async () => {
+it('the token of a real process starts it with the secret', LONG, async () => {
   setShopKey()
   const [outcome] = await replay(withSecret.real)
   expect(outcome).toMatchObject(failure('never-handled'))

@@ -5,7 +5,7 @@
  */
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { itRecognises, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
 import received from './received.json' with { type: 'json' }
@@ -27,7 +27,7 @@ for (const [name, expected] of Object.entries(received))
     expect(code).toBe(1)
   })
 
-it('the pins pass once the workloads are fixed', NIGHTLY, async () => {
+it('the pins pass once the workloads are fixed', LONG, async () => {
   vi.stubEnv('FIXED', '1')
   onTestFinished(() => void vi.unstubAllEnvs())
   const lines = [...Object.keys(received), 'nemesis'].map(name => `replay ${name}.trial.json --no-report`)

@@ -27,7 +27,7 @@ import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { packPlan, unpackPlan } from '../../../src/stored/tokens/pack-plan.ts'
 import { SMALL } from '../../plan/fixture.ts'
 import { model } from '../../reports/model.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 const DAY = 24 * 3_600_000
 const MARK = 'kafka-trial.sha256'
@@ -125,7 +125,7 @@ describe('pruneRuns', () => {
     expect(readdirSync(out).filter(name => name !== 'latest')).toHaveLength(100)
   })
 
-  it('counts valid trials on a running cluster apart from failures, also those of a repeated seed', LONG, () => {
+  it('counts valid trials on a running cluster apart from failures, also those of a repeated seed', GUARD, () => {
     age(write({ token: 't3-failure' }, false, false), 20)
     for (let index = 0; index <= 100; index++)
       age(write({ token: `t3-a-cluster-valid${index === 0 ? '' : `-${index + 1}`}` }, false, false), index / 10)

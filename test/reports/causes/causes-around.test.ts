@@ -5,7 +5,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { KILL, run, SERVICE, service } from '../planted-mistakes.ts'
 
 const stock = (MISTAKE: string, more: Partial<ServiceDefinition> = {}) =>
@@ -38,7 +38,7 @@ describe('a kill between a row and its record', LONG, () => {
     ])
   })
 
-  it('is blamed on a swallowed error, if the marker came after a write that failed', NIGHTLY, async () => {
+  it('is blamed on a swallowed error, if the marker came after a write that failed', async () => {
     const refused: Omit<Fault, 'id'> = {
       when: { on: { kind: 'dependency-used', name: 'call' }, nth: 2, after: 0 },
       action: { kind: 'http-error', target: SERVICE, operation: 'call', error: '503', once: true, durationUs: 0 },
@@ -48,7 +48,7 @@ describe('a kill between a row and its record', LONG, () => {
     ])
   })
 
-  it('is blamed on a dual write, if it was a request', NIGHTLY, async () => {
+  it('is blamed on a dual write, if it was a request', async () => {
     const requests = [{ method: 'POST', path: '/orders', body: (orderId: number) => ({ orderId }) }]
     expect((await run('', [afterSecondRow], stock('dual-write', { feeds: [], requests }))).causes).toMatchObject([
       { code: 'dual-write', source: inCode, evidence: { written: 'table seen', missed: ['topic bills'] } },
@@ -74,18 +74,14 @@ describe('a service without progress', LONG, () => {
     ])
   })
 
-  it(
-    'gets a cause with the statement that never returned, although the one before it has succeeded',
-    NIGHTLY,
-    async () => {
-      const text = expect.stringContaining('DELETE FROM seen')
-      expect((await stalled([], stock('locks-itself'))).causes).toMatchObject([
-        { code: 'never-returns', source: inCode, evidence: { offset: 1, operation: 'statement', text } },
-      ])
-    },
-  )
+  it('gets a cause with the statement that never returned, although the one before it has succeeded', async () => {
+    const text = expect.stringContaining('DELETE FROM seen')
+    expect((await stalled([], stock('locks-itself'))).causes).toMatchObject([
+      { code: 'never-returns', source: inCode, evidence: { offset: 1, operation: 'statement', text } },
+    ])
+  })
 
-  it('gets no cause if an error ends each new process', NIGHTLY, async () => {
+  it('gets no cause if an error ends each new process', async () => {
     expect((await stalled([afterSecondRow], stock('leaves-lock-file'))).causes).toEqual([])
   })
 })
@@ -118,19 +114,19 @@ describe('a feed that nobody reads', LONG, () => {
     })
   })
 
-  it('is blamed on two members of one group with different subscriptions', NIGHTLY, async () => {
+  it('is blamed on two members of one group with different subscriptions', async () => {
     const { causes } = await runWith('refunds', {}, { SHARES_GROUP: 'yes' })
     expect(causes[0]).toMatchObject({ code: 'subscriptions-differ', evidence: { group: 'billing' } })
     expect(causes.map(({ code }) => code)).not.toContain('topic-not-subscribed')
   })
 
-  it('is not blamed on a late topic if a new process does not subscribe either', NIGHTLY, async () => {
+  it('is not blamed on a late topic if a new process does not subscribe either', async () => {
     expect((await runWith('refunds', { createdAt: 4_000_000 })).causes).toMatchObject([
       { code: 'topic-not-subscribed' },
     ])
   })
 
-  it('is blamed on a pattern that was resolved before the topic was created', NIGHTLY, async () => {
+  it('is blamed on a pattern that was resolved before the topic was created', async () => {
     expect((await runWith('orders-eu', { createdAt: 4_000_000 })).causes).toMatchObject([
       { code: 'topic-after-subscription', evidence: { topic: 'orders-eu', group: 'billing', subscribed: ['orders'] } },
     ])

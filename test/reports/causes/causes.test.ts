@@ -7,7 +7,7 @@ import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { faultsAtWorkIn } from '../../../src/trial/coverage/faults-at-work.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { LONG, NIGHTLY, variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { KILL, run, sent, SERVICE, service } from '../planted-mistakes.ts'
 import { LATE_WORK_MS } from '../../../src/service/hosting/traffic/late-work.ts'
 import { REPEATED_CALLS } from '../../../checkers/catalogue/repeating-fixes.ts'
@@ -64,7 +64,7 @@ describe('a lost record', LONG, () => {
     ])
   })
 
-  it('is blamed on a status that the service has ignored', NIGHTLY, async () => {
+  it('is blamed on a status that the service has ignored', async () => {
     const { causes, model } = await run(['calls', 'right', 'right'], [firstCall('503')])
     expect(causes).toMatchObject([{ code: 'swallowed-error', evidence: { offset: 0, error: 'status 503' } }])
     // Until the commit, the record could have come again.
@@ -72,7 +72,7 @@ describe('a lost record', LONG, () => {
     expect([call!.isDecisive, commit!.isDecisive]).toEqual([undefined, true])
   })
 
-  it('is blamed on the commit of a later record, if the process still retried it', NIGHTLY, async () => {
+  it('is blamed on the commit of a later record, if the process still retried it', async () => {
     const kill = { when: { at: 11_000_000 }, action: KILL }
     const failing = firstCall('503')
     const again = { ...failing, when: { ...failing.when, nth: 4 } }
@@ -81,14 +81,14 @@ describe('a lost record', LONG, () => {
     ])
   })
 
-  it('is blamed on work that was pending at SIGTERM', NIGHTLY, async () => {
+  it('is blamed on work that was pending at SIGTERM', async () => {
     const deploy = { when: afterThirdCommit.when, action: { kind: 'deploy', target: SERVICE, gapUs: 1_000 } } as const
     expect((await run('defers', [deploy])).causes).toMatchObject([
       { code: 'dropped-at-sigterm', evidence: { hasListener: true, timers: [inCode] } },
     ])
   })
 
-  it('is blamed on a response before the send, if it was a request', NIGHTLY, async () => {
+  it('is blamed on a response before the send, if it was a request', async () => {
     const requests = [{ method: 'POST', path: '/orders', body: (id: number) => ({ id }) }]
     const api = service({ feeds: [], requests, env: { IS_API: '1' } })
     const when = { on: { kind: 'service-responded' }, nth: 3, after: 5_000 } as const
@@ -112,49 +112,47 @@ describe('a repeated record', LONG, () => {
     expect(story).toMatch(/to bills-0\. broker-\d appends it at offset 3/)
   })
 
-  variants.each([
-    { allowed: ['handled-twice'] },
-    { sinks: { 'topic bills': { allowed: ['handled-twice'] } } },
-  ] as const)("fails in spite of %j if the service commits the record's own offset", async options => {
-    const { anomaly, causes, model } = await run('off-by-one', [afterAll], service(options))
-    expect({ anomaly, causes }).toMatchObject({
-      anomaly: 'commit-off-by-one',
-      causes: [{ code: 'commit-off-by-one', source: inCode, evidence: { offset: 2, committed: 2, group: 'billing' } }],
-    })
-    expect(terminalDigest(model, '')).not.toContain('allowed')
-  })
+  it.each([{ allowed: ['handled-twice'] }, { sinks: { 'topic bills': { allowed: ['handled-twice'] } } }] as const)(
+    "fails in spite of %j if the service commits the record's own offset",
+    async options => {
+      const { anomaly, causes, model } = await run('off-by-one', [afterAll], service(options))
+      expect({ anomaly, causes }).toMatchObject({
+        anomaly: 'commit-off-by-one',
+        causes: [
+          { code: 'commit-off-by-one', source: inCode, evidence: { offset: 2, committed: 2, group: 'billing' } },
+        ],
+      })
+      expect(terminalDigest(model, '')).not.toContain('allowed')
+    },
+  )
 
-  it('is not off by one if the service only left its last record uncommitted', NIGHTLY, async () => {
+  it('is not off by one if the service only left its last record uncommitted', async () => {
     const { anomaly, causes, result } = await run(['right', 'right', 'never-commits'], [afterAll])
     expect({ anomaly, causes }).toMatchObject({ anomaly: 'handled-twice', causes: [{ code: 'not-idempotent' }] })
     expect(faultsAtWorkIn(result.marks)).toMatchObject({ kill: 1 })
   })
 
-  it('is blamed on the retry of a call that had taken effect', NIGHTLY, async () => {
+  it('is blamed on the retry of a call that had taken effect', async () => {
     expect((await run(['retries-call', 'right', 'right'], [firstCall('reset-after')])).causes).toMatchObject([
       { code: 'retried-write', evidence: { offset: 0, error: 'ECONNRESET' } },
     ])
   })
 
-  it('is blamed on a service that never commits', NIGHTLY, async () => {
+  it('is blamed on a service that never commits', async () => {
     const never = service({ env: { HANDLER: 'never-commits' } })
     expect((await run('any', [afterAll], never)).causes).toMatchObject([{ code: 'never-commits' }])
   })
 
-  it(
-    'fails in spite of `allowed` if the service never commits, but not for its last record alone',
-    NIGHTLY,
-    async () => {
-      const allowing = service({ allowed: ['handled-twice'] })
-      const kill = { when: { at: 12_000_000 }, action: KILL }
-      const never = service({ allowed: ['handled-twice'], env: { HANDLER: 'never-commits' } })
-      expect(await run('any', [kill], never)).toMatchObject({
-        anomaly: 'never-commits',
-        causes: [{ code: 'never-commits' }],
-      })
-      expect((await checked(['right', 'right', 'never-commits'], [kill], allowing)).verdict).toBe('valid')
-    },
-  )
+  it('fails in spite of `allowed` if the service never commits, but not for its last record alone', async () => {
+    const allowing = service({ allowed: ['handled-twice'] })
+    const kill = { when: { at: 12_000_000 }, action: KILL }
+    const never = service({ allowed: ['handled-twice'], env: { HANDLER: 'never-commits' } })
+    expect(await run('any', [kill], never)).toMatchObject({
+      anomaly: 'never-commits',
+      causes: [{ code: 'never-commits' }],
+    })
+    expect((await checked(['right', 'right', 'never-commits'], [kill], allowing)).verdict).toBe('valid')
+  })
 
   it('is not `never-commits` if the baseline has a commit', async () => {
     // The records of the baseline have other keys, so the service commits them.
@@ -163,7 +161,7 @@ describe('a repeated record', LONG, () => {
     expect((await run('never-commits', kills)).causes).toMatchObject([{ code: 'not-idempotent' }])
   })
 
-  it('is blamed on a handler that is slower than the session, but not if a pause made it so', NIGHTLY, async () => {
+  it('is blamed on a handler that is slower than the session, but not if a pause made it so', async () => {
     // As long as one of its fetchers has no records, kafkajs sends heartbeats.
     const wide = service({ feeds: [{ name: 'orders', partitions: 3 }] })
     expect((await run('is-slow', [], wide)).causes[0]).toMatchObject({
@@ -177,14 +175,14 @@ describe('a repeated record', LONG, () => {
   })
 })
 
-it('names two records of one key that are processed concurrently', NIGHTLY, async () => {
+it('names two records of one key that are processed concurrently', LONG, async () => {
   const check = () => [{ anomaly: 'out-of-order', title: 'Record 1000002 came before record 1000001.' }]
   expect((await run(['takes-its-time', 'right', 'right'], [], service({ check }))).causes).toMatchObject([
     { code: 'key-in-parallel', evidence: { id: 1_000_001, laterId: 1_000_002 } },
   ])
 })
 
-it('notes a call without a timeout, and fails it beyond `limits`; one that gives up passes', NIGHTLY, async () => {
+it('notes a call without a timeout, and fails it beyond `limits`; one that gives up passes', LONG, async () => {
   const silent = [firstCall('no-response')]
   const limited = service({ limits: { waitMs: 200_000 } })
   const notesOf = ({ results }: TrialResult) => results.flatMap(({ notes = [] }) => notes.map(({ kind }) => kind))
@@ -205,7 +203,7 @@ describe('a service without progress', LONG, () => {
     ])
   })
 
-  it('does not blame the record if the error of a fault has stopped the consumer', NIGHTLY, async () => {
+  it('does not blame the record if the error of a fault has stopped the consumer', async () => {
     expect((await run('calls', [firstCall('reset-after')])).causes).toMatchObject([
       {
         code: 'consumer-stopped',
@@ -215,7 +213,7 @@ describe('a service without progress', LONG, () => {
     ])
   })
 
-  variants.each([
+  it.each([
     ['seeks-back', 3],
     ['seeks-back-uncommitted', null],
   ])('is stopped early if it %s without end', async (key, committed) => {
@@ -227,11 +225,11 @@ describe('a service without progress', LONG, () => {
     expect(causes[0]!.evidence['rounds']).toBeLessThan(500)
   })
 
-  it('is not one that is slow, and makes progress', NIGHTLY, async () => {
+  it('is not one that is slow, and makes progress', async () => {
     expect((await checked('takes-long', [], ...hurried())).verdict).toBe('valid')
   })
 
-  it('gets a cause with the exception that only NestJS has logged', NIGHTLY, async () => {
+  it('gets a cause with the exception that only NestJS has logged', async () => {
     expect((await run(['right', 'throws-as-nest', 'right'], [], ...hurried())).causes).toMatchObject([
       { code: 'poison-record', evidence: { offset: 1, error: 'QueryFailedError: no such user' } },
     ])

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { LONG, NIGHTLY, variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { run, sent, service } from '../planted-mistakes.ts'
 
 /** After the first record, the leader of the second partition also gets the first one. */
@@ -24,13 +24,13 @@ it('names kafkajs if the send has resolved', LONG, async () => {
   })
 })
 
-it('loses nothing with the recommended fix', NIGHTLY, async () => {
+it('loses nothing with the recommended fix', LONG, async () => {
   const { result } = await afterLeaderChange('singly')
   expect(result.faults).toHaveLength(1)
   expect(result.verdict).toBe('valid')
 })
 
-variants.each(['swallows', 'empties', 'aborts'])('does not name kafkajs if the service %s', async mode => {
+it.each(['swallows', 'empties', 'aborts'])('does not name kafkajs if the service %s', LONG, async mode => {
   const { anomaly, causes } = await afterLeaderChange(mode)
   expect(anomaly).toBe('never-handled')
   expect(causes.map(({ code }) => code)).not.toContain('client-drops-records')

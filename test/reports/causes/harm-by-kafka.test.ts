@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { TracedRun } from '../../../src/replay/failure-report.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { billedOnce, billing, ledger, storedPlan, tracedRun } from '../own-workloads.ts'
 import { KILL, reportOf, run, sent, SERVICE, service } from '../planted-mistakes.ts'
 
@@ -103,7 +103,7 @@ describe('a service', LONG, () => {
     expect(model.verdict.whatHappened.at(-1)).toMatchObject({ isDecisive: true })
   })
 
-  it('gets the cause that acks=0 has lost an awaited send on its way', NIGHTLY, async () => {
+  it('gets the cause that acks=0 has lost an awaited send on its way', async () => {
     const writes = [{ name: 'shipments', partitions: 1 }]
     const workload = service({ entry: '../service/programs/relay.cjs', env: { ACKS: '0' }, writes })
     const target = { role: 'leader', pick: 0, topic: 'shipments', partition: 0 } as const
@@ -114,7 +114,7 @@ describe('a service', LONG, () => {
     expect(model.verdict.isLostByKafka).toBeUndefined()
   })
 
-  it('gets a retry as its cause, although kafkajs encodes its batch anew', NIGHTLY, async () => {
+  it('gets a retry as its cause, although kafkajs encodes its batch anew', async () => {
     const faults = [{ when: sent(ApiKey.Produce, 2, 700), action: { kind: 'break', target: SERVICE } } as const]
     expect((await run('right', faults)).causes).toMatchObject([
       { code: 'retry-without-idempotence', evidence: { offsets: [1, 2], client: 'kafkajs' } },

@@ -7,7 +7,7 @@ import type { Fault } from '../../../src/nemesis/fault.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { run, service } from '../planted-mistakes.ts'
 
 const LEDGER = fileURLToPath(new URL('../../service/programs/ledger.cjs', import.meta.url))
@@ -65,7 +65,7 @@ describe('a simulated service', LONG, () => {
   })
 })
 
-describe.skipIf(process.platform !== 'linux')('a campaign with broken records', NIGHTLY, () => {
+describe.skipIf(process.platform !== 'linux')('a campaign with broken records', LONG, () => {
   const simulated = { entry: LEDGER, records: [8, 12] }
   const real = { command: [process.execPath, LEDGER], isolate: true, instances: 1 }
   const conditions = { brokenRecords: true }

@@ -1,6 +1,6 @@
 /** Tests the chains of property suites: which steps their stories have, and which causes their checkers confirm. */
 import { describe, expect, it } from 'vitest'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { SuiteTrace } from './suite-trace.ts'
 
 const COUNTER = { name: 'linearizable', model: 'counter' }
@@ -261,7 +261,7 @@ describe('an operation that never ends', () => {
   })
 })
 
-it('builds the story of a history of 2000 operations in seconds, although no cause fits it', NIGHTLY, () => {
+it('builds the story of a history of 2000 operations in seconds, although no cause fits it', LONG, () => {
   const trace = new SuiteTrace()
   for (let nth = 0; nth < 1_000; nth++) {
     trace.invoke(1, 'add', 1).send(1, `k${nth}: 1`, nth).end(1)

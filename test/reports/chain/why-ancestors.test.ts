@@ -1,6 +1,6 @@
 /** In generated failures of the cluster, of services and of suites, "Why" lists only causal ancestors of a step. */
 import * as fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { whyChain } from '../../../reports/chain/why-chain.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
@@ -9,7 +9,7 @@ import { type TracedRun, traceRun } from '../../../src/replay/failure-report.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { findWorkload } from '../../../workloads/index.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { billedOnce, billing } from '../own-workloads.ts'
 import { service } from '../planted-mistakes.ts'
 import { ancestorsIn } from './trace-ancestors.ts'
@@ -74,12 +74,10 @@ function expectOnlyAncestors(run: TracedRun): number {
   }, 0)
 }
 
-describe.each(SUBJECTS)('in failures of %s', (_, workload, options) => {
-  const check = (count: number) => async () => {
-    let listed = 0
-    for await (const run of failures(workload, options, count)) listed += expectOnlyAncestors(run)
-    expect(listed).toBeGreaterThanOrEqual(count)
-  }
-  it('"Why" lists only ancestors (2 failures)', LONG, check(2))
-  it('"Why" lists only ancestors (20 failures)', NIGHTLY, check(20))
+const FAILURES = 20
+
+it.each(SUBJECTS)('in failures of %s, "Why" lists only ancestors', LONG, async (_, workload, options) => {
+  let listed = 0
+  for await (const run of failures(workload, options, FAILURES)) listed += expectOnlyAncestors(run)
+  expect(listed).toBeGreaterThanOrEqual(FAILURES)
 })

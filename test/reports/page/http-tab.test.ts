@@ -9,7 +9,7 @@ import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { ServiceTrace } from '../story/service-trace.ts'
 
 afterEach(forgetSecrets)
@@ -27,7 +27,7 @@ async function detailsOf(options: ServiceOptions): Promise<string[]> {
   return callsIn(trace).map(({ fields = [] }) => fields.join('\n'))
 }
 
-it('shows the response of another host, without secrets', LONG, async () => {
+it('shows the response of another host, without secrets', GUARD, async () => {
   addSecret({ name: 'PARTNER', value: 'DUMMY-of-env', source: 'environment' })
   const [details] = await detailsOf({
     name: 'mailer',

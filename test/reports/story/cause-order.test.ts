@@ -1,10 +1,10 @@
 /** Tests that a story shows causes before their effects. */
-import { describe, expect } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { tracedPlan } from '../trace/traced-plan.ts'
-import { variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 describe('the story of a stored plan', () => {
-  variants.each([
+  it.each([
     [
       'a metadata quorum that loses an ISR change',
       'kafka-12619-raft-early-commit',
@@ -33,7 +33,7 @@ describe('the story of a stored plan', () => {
       'known-given-up-yet-accepted',
       ['broker-3 gives up offset 0', 'The broker confirms this.', 'broker-1 becomes the leader', 'It gets offset 0'],
     ],
-  ])('shows the cause before its effect for %s', async (_, plan, parts) => {
+  ])('shows the cause before its effect for %s', LONG, async (_, plan, parts) => {
     const texts = (await tracedPlan(plan)).story.map(({ text }) => text)
     const positions = parts.map(part => texts.findIndex(text => text.includes(part)))
     expect(positions).not.toContain(-1)

@@ -8,7 +8,7 @@ import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { observeSqlite } from '../../../src/service/databases/observed-sqlite.ts'
 import { trial } from '../../service/hosting/node/programs.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003, 1_000_004, 1_000_005, 1_000_006]
 
@@ -28,7 +28,7 @@ const WRITER = `const db = new (require('node:sqlite').DatabaseSync)('/data/a.db
 
 it(
   'a story reports exactly the SQLite rows that a power failure lost, wherever it cuts the write-ahead log',
-  NIGHTLY,
+  LONG,
   async () => {
     const counts = new Set<number>()
     for (let rootKey = 0; rootKey < 8; rootKey++) {

@@ -16,7 +16,7 @@ import { chainTo } from '../../../reports/trace/timeline/chain.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { tracedPlan } from './traced-plan.ts'
-import { NIGHTLY, variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 /** The chain in lines, and the ids of its faults. */
 function chainOf({ timeline, trace, finding, result, story }: TracedRun): { lines: string[]; faults: number[] } {
@@ -41,7 +41,7 @@ async function occursWithout(
 }
 
 describe('the chain to what broke', () => {
-  variants.each([
+  it.each([
     {
       what: 'a record that a truncation lost',
       plan: 'kip-101-truncation-to-high-watermark',
@@ -122,7 +122,7 @@ describe('the chain to what broke', () => {
       // The crash of broker-1. Without it, broker-1 stops by itself when it must truncate committed metadata.
       unneeded: [9],
     },
-  ])('$what begins at a fault that the failure needs', async ({ plan, chain, unneeded = [] }) => {
+  ])('$what begins at a fault that the failure needs', LONG, async ({ plan, chain, unneeded = [] }) => {
     const run = await tracedPlan(plan)
     const { lines, faults } = chainOf(run)
     expect(lines).toEqual(chain.map(line => expect.stringMatching(new RegExp(line))))
@@ -134,7 +134,7 @@ describe('the chain to what broke', () => {
     }
   })
 
-  it("a row that a user's consumer did not write begins at the crash of that consumer", NIGHTLY, async () => {
+  it("a row that a user's consumer did not write begins at the crash of that consumer", LONG, async () => {
     const options = {
       ...DEFAULT_GENERATE_OPTIONS,
       workload: careless.name,

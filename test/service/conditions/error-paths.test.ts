@@ -16,7 +16,7 @@ import type { ServiceOptions } from '../../../src/service/definition/definition.
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { ProbeRuns } from '../../../src/campaign/subjects/simulation/probe-runs.ts'
-import { LONG, NIGHTLY, variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { reportOf } from '../../reports/planted-mistakes.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { applyConditions } from '../../../src/plan/conditions/apply-conditions.ts'
@@ -50,10 +50,10 @@ async function trial(index: number, workload: ReturnType<typeof retrier>) {
   return run({ index, seed: 'a', workload: workload.name })
 }
 
-variants.each([
+it.each([
   ['retry', 1, {}],
   ['dead', 0, { brokenRecords: ['not-json'] }],
-] as const)('finds a send to the topic %s that is not awaited', async (topic, index, more) => {
+] as const)('finds a send to the topic %s that is not awaited', LONG, async (topic, index, more) => {
   const kill = `kill before Produce ${topic}`
   const refuse = `refuse before Produce ${topic}`
   expect(await trial(index, retrier('none', more))).toMatchObject({
@@ -79,7 +79,7 @@ it('finds a lost dead letter of a slow service, which reads the broken records a
   expect(anomalies).toEqual(['never-handled'])
 })
 
-it('reports only a risk, with its story, if the definition does not name the sink', NIGHTLY, async () => {
+it('reports only a risk, with its story, if the definition does not name the sink', LONG, async () => {
   const workload = retrier('unawaited retry', { sinks: RESULT })
   const { verdict, conditions } = await trial(1, workload)
   expect([verdict, conditions?.risks[0]?.anomaly]).toEqual(['valid', 'never-handled'])

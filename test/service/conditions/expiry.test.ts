@@ -11,7 +11,7 @@ import { Responses } from '../../../src/service/definition/feeds/responses.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { collector, EVENTS } from './collector.ts'
 import { ofService } from '../../workloads/of-kind.ts'
 
@@ -141,12 +141,12 @@ for (const [name, choice, tier] of [
     expect((await runTrial(older, faulty)).verdict).toBe('valid')
   })
 
-it('a pause outlasts a token of an hour', NIGHTLY, async () => {
+it('a pause outlasts a token of an hour', LONG, async () => {
   const responses = { 'login.test': { access_token: 'first-token', expires_in: 3600 } }
   const choice = { conditions: { idleTime: 61 * MINUTE } }
   expect(await outcomeOf(collector('keeps-token', { responses }), choice)).toBe('no-progress')
 })
 
-it('a key from the settings is accepted again after a 401', NIGHTLY, async () => {
+it('a key from the settings is accepted again after a 401', LONG, async () => {
   expect(await outcomeOf(collector('keeps-token', { env: { API_KEY: 'configured' } }), REFUSED)).toBe('valid')
 })

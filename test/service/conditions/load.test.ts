@@ -11,7 +11,7 @@ import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { largeValue } from '../../../src/service/definition/feeds/large-values.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { reducedConditionsOf } from '../../../src/trial/users/unmet-conditions.ts'
 import { runUnder } from './run-under.ts'
 import { ofService } from '../../workloads/of-kind.ts'
@@ -74,8 +74,8 @@ const CASES: readonly LoadCase[] = [
   { name: 'brokenRecords', under: { brokenRecords: 1 }, mistake: 'trusts-input', anomaly: 'no-progress' },
 ]
 
-for (const [nth, { name, under, mistake, anomaly, options, scenario }] of CASES.entries())
-  it(`shows the mistake ${mistake} only under ${name}`, nth < 3 ? LONG : NIGHTLY, async () => {
+for (const { name, under, mistake, anomaly, options, scenario } of CASES)
+  it(`shows the mistake ${mistake} only under ${name}`, LONG, async () => {
     const faulty = sessions(mistake, options)
     const { [name]: _, ...others } = under
     expect((await runUnder(faulty, others, scenario)).verdict).toBe('valid')
@@ -83,7 +83,7 @@ for (const [nth, { name, under, mistake, anomaly, options, scenario }] of CASES.
     expect(await runUnder(sessions('none', options), under, scenario)).toMatchObject({ verdict: 'valid', findings: [] })
   })
 
-it('shows whether a service writes batches, and exceeds their limit', NIGHTLY, async () => {
+it('shows whether a service writes batches, and exceeds their limit', LONG, async () => {
   const bulk = sessions('first-page', { env: { SINK: 'bulk' } })
   const batched = await runUnder(bulk, { backlog: 40 })
   const single = await runUnder(sessions('none'), { backlog: 40 })
@@ -94,18 +94,18 @@ it('shows whether a service writes batches, and exceeds their limit', NIGHTLY, a
   })
 })
 
-it('counts only the pause that the trial had', NIGHTLY, async () => {
+it('counts only the pause that the trial had', LONG, async () => {
   expect(reducedConditionsOf(await runUnder(sessions('none'), { idleTime: 3_600_000 }))).toEqual({ idleTime: 660_000 })
 })
 
-it('checks the order of calls without the key', NIGHTLY, async () => {
+it('checks the order of calls without the key', LONG, async () => {
   const options = { ...SINGLE, env: { SINK: 'anonymous' } }
   expect((await runUnder(sessions('parallel', options), REORDERING)).verdict).toBe('invalid')
   const strict = sessions('parallel', { ...options, conditions: { ordered: true } })
   expect((await runUnder(strict, { keyBursts: 6, jitter: 20 })).verdict).toBe('invalid')
 })
 
-it('stays below a timeout of the service, unless the stated latency exceeds it', NIGHTLY, async () => {
+it('stays below a timeout of the service, unless the stated latency exceeds it', LONG, async () => {
   const options = { env: { TIMEOUT_MS: '400' }, limits: { waitMs: 100 } }
   const capped = await runUnder(sessions('none', options), { latency: 1_000 })
   expect(capped.verdict).toBe('valid')
@@ -114,7 +114,7 @@ it('stays below a timeout of the service, unless the stated latency exceeds it',
   expect((await runUnder(stated, { latency: 1_000 })).findings[0]).toMatchObject({ anomaly: 'no-progress' })
 })
 
-it('has no verdict on a service that refuses the field which makes a record large', NIGHTLY, async () => {
+it('has no verdict on a service that refuses the field which makes a record large', LONG, async () => {
   const strict = sessions('none', { env: { SINK: 'strict' } })
   expect((await runUnder(strict, { recordSize: 600_000 })).verdict).toBe('unknown')
   expect((await runUnder(sessions('skips-large', TOPIC), { recordSize: 600_000 })).verdict).toBe('unknown')

@@ -5,7 +5,7 @@ import { conditionNamed } from '../../../src/plan/conditions/catalogue.ts'
 import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { reducedConditionsOf } from '../../../src/trial/users/unmet-conditions.ts'
 import { runUnder } from './run-under.ts'
 import { ofService } from '../../workloads/of-kind.ts'
@@ -50,7 +50,7 @@ it.for<Case>([
   ['repeatedRequests', 'random-key', 'handled-twice', { repeatedBy: 'caller' }],
   ['lateTopics', 'pattern', 'no-progress'],
   ['addedPartitions', 'begins-at-end', 'skipped-by-new-group', { partition: 3 }],
-])('%s shows the mistake %s', NIGHTLY, failsOnlyUnder)
+])('%s shows the mistake %s', LONG, failsOnlyUnder)
 
 it(
   'gives a group that begins at the end its offsets at the log start, and reports no intended copy',
@@ -64,13 +64,13 @@ it(
 it.for([
   ['never-commits', 'never-commits'],
   ['off-by-one', 'commit-off-by-one'],
-] as const)('recognizes the mistake %s among markers and gaps', NIGHTLY, async ([mistake, anomaly]) => {
+] as const)('recognizes the mistake %s among markers and gaps', LONG, async ([mistake, anomaly]) => {
   const kill = scenarioOf([{ fault: 'kill', after: 'POST mail.example.com/receipts', nth: 12 }])
   const { findings } = await runUnder(service(mistake, { allowed: ['handled-twice'] }), SHAPE, kill)
   expect(findings[0]).toMatchObject({ status: 'bad', anomaly })
 })
 
-it('does not count a rewind if no group has committed', NIGHTLY, async () => {
+it('does not count a rewind if no group has committed', LONG, async () => {
   expect(reducedConditionsOf(await runUnder(service('never-commits'), { rewind: 1 }))).toEqual({ rewind: 0 })
 })
 

@@ -9,7 +9,7 @@ import { createTrialRunner } from '../../../src/campaign/subjects/simulation/cam
 import type { Scheduled } from '../../../src/campaign/subjects/simulation/scheduled-run.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { OfferedRuns, shareRunsWith } from '../../../src/trial/users/shared-runs.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { scheduledRuns } from '../definition/variants/scheduled-runs.ts'
 import { stockroom } from '../definition/variants/stockroom.ts'
 import type { TrialSummary } from '../../../src/campaign/subjects/trial-summary.ts'
@@ -73,12 +73,12 @@ it('fails at a stated bound although only kills are chosen', LONG, async () => {
   await expect(trials).rejects.toThrow(/never-handled[^]*40 records/)
 })
 
-it('stays unknown if only the trial at the bound has tested anything', LONG, async () => {
+it('stays unknown if only the trial at the bound has tested anything', GUARD, async () => {
   const trials = runTrials({ workload: passing, faults: ['move-leader'], brokers: 1, seed: 'a', seeds: 4 })
   await expect(trials).rejects.toThrow(/no fault fired/)
 })
 
-it('fails a valid trial whose probe finds a violation within the bounds', LONG, async () => {
+it('fails a valid trial whose probe finds a violation within the bounds', GUARD, async () => {
   const ifHanging: TrialSummary[] = []
   const run = await createTrialRunner(OPTIONS, [bounded], {
     onFailure: async () => false,

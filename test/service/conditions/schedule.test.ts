@@ -14,7 +14,7 @@ import { planProblem } from '../../../src/stored/plans/plan-problems.ts'
 import { unmetConditions } from '../../../src/trial/users/unmet-conditions.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { scheduledRuns } from '../definition/variants/scheduled-runs.ts'
 
 const FIELDS = {
@@ -104,7 +104,7 @@ describe('a campaign', () => {
     return run({ ...fields, conditions }, '--shard', `${turn + 1}/100`)
   }
 
-  it('shrinks a failure to the condition that it needs', NIGHTLY, async () => {
+  it('shrinks a failure to the condition that it needs', LONG, async () => {
     const flags = ['--conditions', 'jitter,transactionMarkers', '--scenario', 'no fault', '--shrink-budget', '3']
     const { code, failures, replay } = await run({}, '--seeds', '1', '--no-report', ...flags)
     expect(code).toBe(1)
@@ -120,7 +120,7 @@ describe('a campaign', () => {
     expect(await replay(risks[0].command)).toBe(1)
   })
 
-  it('passes if a probe hangs', { ...NIGHTLY, timeout: 300_000 }, async () => {
+  it('passes if a probe hangs', { ...LONG, timeout: 300_000 }, async () => {
     const { code, conditions } = await runProbe({ env: { MISTAKE: 'spins' } })
     expect(code).toBe(0)
     expect(conditions[0].undecided).toHaveProperty('abortedRecords')

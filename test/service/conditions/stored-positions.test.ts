@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { ConditionName } from '../../../src/config/conditions.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { runUnder } from './run-under.ts'
 
 const service = (mistake = '', configs = {}) =>
@@ -22,11 +22,11 @@ it('accepts stored offsets in a log with markers, gaps and a later start', LONG,
   expect(await runUnder(correct, { transactionMarkers: 1, offsetGaps: 1, logStartOffset: 1 })).toMatchObject(VALID)
 })
 
-it('accepts the stored offset of an added partition', NIGHTLY, async () => {
+it('accepts the stored offset of an added partition', LONG, async () => {
   expect(await runUnder(correct, { addedPartitions: 1 })).toMatchObject(VALID)
 })
 
-it('accepts the stored offsets of a compacted topic', NIGHTLY, async () => {
+it('accepts the stored offsets of a compacted topic', LONG, async () => {
   expect(await runUnder(service('', { 'cleanup.policy': 'compact' }), { offsetGaps: 1 })).toMatchObject(VALID)
 })
 
@@ -34,7 +34,7 @@ it.for<[ConditionName, string]>([
   ['offsetGaps', 'counts-offsets'],
   ['logStartOffset', 'offsets-as-text'],
   ['repeatedEvents', ''],
-])('still finds a wrong total under %s', NIGHTLY, async ([name, mistake]) => {
+])('still finds a wrong total under %s', LONG, async ([name, mistake]) => {
   const { findings } = await runUnder(service(mistake), { [name]: 1 })
   const evidence = expect.objectContaining({ place: expect.stringContaining('totals.example.com') })
   expect(findings).toContainEqual(expect.objectContaining({ status: 'bad', anomaly: 'wrong-state', evidence }))

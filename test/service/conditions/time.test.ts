@@ -8,7 +8,7 @@ import type { ServiceOptions } from '../../../src/service/definition/definition.
 import { withOldDates } from '../../../src/service/definition/feeds/old-dates.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { ProbeRuns } from '../../../src/campaign/subjects/simulation/probe-runs.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { runUnder } from './run-under.ts'
 import { ofSimulated } from '../../workloads/of-kind.ts'
 
@@ -49,21 +49,21 @@ async function findingsOf(conditions: Conditions, mistake: string, options?: Par
 }
 
 for (const [conditions, mistake, anomaly, options, tier] of [
-  [{ kafkaOutage: 3 * MINUTE }, 'ignores-crash', 'no-progress', {}, NIGHTLY],
+  [{ kafkaOutage: 3 * MINUTE }, 'ignores-crash', 'no-progress', {}, LONG],
   [{ kafkaOutage: 3 * MINUTE }, 'responds-early', 'never-handled', REQUESTS, LONG],
-  [{ startWithoutKafka: 15 * SECOND }, 'ignores-start', 'no-progress', {}, NIGHTLY],
-  [{ startWithoutDatabase: 5 * SECOND }, 'ignores-start', 'no-progress', TABLE, NIGHTLY],
-  [{ idleTime: 8 * DAY }, 'keeps-producer', 'never-handled', TRANSACTION, NIGHTLY],
+  [{ startWithoutKafka: 15 * SECOND }, 'ignores-start', 'no-progress', {}, LONG],
+  [{ startWithoutDatabase: 5 * SECOND }, 'ignores-start', 'no-progress', TABLE, LONG],
+  [{ idleTime: 8 * DAY }, 'keeps-producer', 'never-handled', TRANSACTION, LONG],
   [{ downtime: 8 * DAY }, 'begins-at-end', 'skipped-by-new-group', {}, LONG],
-  [{ downtime: 2 * DAY }, 'begins-at-end', 'skipped-by-new-group', KEPT_FOR_A_DAY, NIGHTLY],
-  [{ downtime: 8 * DAY }, 'short-ttl', 'handled-twice', COUNTER, NIGHTLY],
-  [{ clockSkew: MINUTE }, 'clock', 'wrong-state', TABLE, NIGHTLY],
+  [{ downtime: 2 * DAY }, 'begins-at-end', 'skipped-by-new-group', KEPT_FOR_A_DAY, LONG],
+  [{ downtime: 8 * DAY }, 'short-ttl', 'handled-twice', COUNTER, LONG],
+  [{ clockSkew: MINUTE }, 'clock', 'wrong-state', TABLE, LONG],
 ] as const)
   it(`${JSON.stringify(conditions)} shows the mistake ${mistake}`, tier, async () => {
     expect((await findingsOf(conditions, mistake, options))[0]?.anomaly).toBe(anomaly)
   })
 
-it('a risk under clockSkew names the one instance whose clock must be ahead', NIGHTLY, async () => {
+it('a risk under clockSkew names the one instance whose clock must be ahead', LONG, async () => {
   const options = { generate: { ...DEFAULT_GENERATE_OPTIONS, workload: 'meter' }, shrinkBudget: 0, verifyEvery: 0 }
   const runs = new ProbeRuns('1', options, ofSimulated(meter('clock', TABLE)), { checkOptions: { shrinkBudget: 0 } })
   const probe = { choice: { conditions: { clockSkew: MINUTE }, scenario: [] }, draw: 0 }
@@ -78,17 +78,17 @@ it('names the timestamp and the retention of a result that has expired', LONG, a
   expect(first).toMatchObject({ anomaly: 'never-handled', evidence: { expired } })
 })
 
-it('starts no program during an outage that is never restarted', NIGHTLY, async () => {
+it('starts no program during an outage that is never restarted', LONG, async () => {
   const result = await runUnder(meter('none', { restart: 'never' }), { startWithoutKafka: 15 * SECOND, downtime: DAY })
   expect(result).toMatchObject({ verdict: 'valid', faults: [] })
 })
 
-it('counts an outage as a fault for the limits', NIGHTLY, async () => {
+it('counts an outage as a fault for the limits', LONG, async () => {
   const service = meter('none', { limits: { crashes: 0, waitMs: 10 * SECOND } })
   expect((await runUnder(service, { kafkaOutage: MINUTE })).verdict).toBe('valid')
 })
 
-it('blames no broker when old records, a pause and a downtime come together', NIGHTLY, async () => {
+it('blames no broker when old records, a pause and a downtime come together', LONG, async () => {
   const conditions = { recordAge: 30 * DAY, kafkaOutage: SECOND, idleTime: MINUTE, transactionMarkers: 1 }
   for (const more of [{}, { downtime: 8 * DAY, clockSkew: SECOND }])
     expect(await runUnder(meter('none'), { ...conditions, ...more })).toMatchObject({ verdict: 'valid', findings: [] })

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { TrialChoice } from '../../../src/plan/generate-options.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { type ModelCampaign, modelCampaign } from './model-campaign.ts'
 
 const has = ({ scenario }: TrialChoice, fault: string) => scenario?.[0]?.fault === fault
@@ -69,7 +69,7 @@ it('gives each trial the check of the user, also if variants can fail the campai
   expect((await campaign('none', { definition: { check: () => false } })).valid).toBeLessThanOrEqual(1)
 })
 
-it('is unknown after an error in a required run, and has a gap after an error in any other', LONG, async () => {
+it('is unknown after an error in a required run, and has a gap after an error in any other', GUARD, async () => {
   const failIn = (isProbe: boolean) =>
     modelCampaign({
       outcome: ({ scenario = [] }) =>

@@ -15,7 +15,7 @@ import { defineService } from '../../../src/service/hosting/workload/define-serv
 import { runControl, runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { createDatabase, Sessions } from './postgres/sessions.ts'
 import { ofService } from '../../workloads/of-kind.ts'
 import type { ServiceTypes } from '../../../src/service/hosting/service-state.ts'
@@ -93,7 +93,7 @@ describe.each(['sqlite', 'mysql', 'mongodb', 'redis'] as const)('the verdict on 
     expect(findings).toMatchObject([{ anomaly: 'wrong-state' }])
   })
 
-  it('is valid otherwise, although generated keys and times differ', NIGHTLY, async () => {
+  it('is valid otherwise, although generated keys and times differ', async () => {
     const workload = service(store, {})
     expect(await runTrial(crashPlan(workload), workload)).toMatchObject({ verdict: 'valid', findings: [] })
   })

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it, vi } from 'vitest'
 import { portsFrom } from '../../../src/backend/served/free-ports.ts'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 import type { Database, Target } from '../programs/database-logins.ts'
 
 afterAll(removeFolders)
@@ -120,7 +120,7 @@ function expectPrivateServers(listeners: readonly { readonly path: string }[], d
 }
 
 // Only root can start a process as another user.
-describe.skipIf(process.platform !== 'linux' || process.getuid!() !== 0)('another user', LONG, () => {
+describe.skipIf(process.platform !== 'linux' || process.getuid!() !== 0)('another user', GUARD, () => {
   it('reaches neither the ports nor the real servers of a `command`', async () => {
     const fixed = await portsFrom(0, DATABASES.length, [])
     const given = DATABASES.flatMap((name, at) =>

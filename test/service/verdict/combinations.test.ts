@@ -1,5 +1,5 @@
 /** Tests that the model of a generated service gets exactly the right verdict, whichever traits it combines. */
-// @module-tag long
+// @module-tag guard
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { itScaled } from '../../long.ts'

@@ -10,7 +10,7 @@ import { idsIn } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, requestOf, verdictOf } from './model-service.ts'
 import { ON_PURPOSE } from '../../../src/service/service-finding.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id, copy: id, ttl: 1_800_000 })
 const FAULT: readonly Delivery[] = [0, 1, [2, 'down'], 3]
@@ -206,7 +206,7 @@ describe('the default check with `sinks`', () => {
     maxLength: 4,
   })
 
-  it('gives the same verdict whatever the sinks are named, unless it asks for the role of a sink', LONG, async () => {
+  it('gives the same verdict whatever the sinks are named, unless it asks for the role of a sink', GUARD, async () => {
     const seen = new Set<string>()
     const property = fc.asyncProperty(
       fc.tuple(sink, sink, sink),

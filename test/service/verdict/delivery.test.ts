@@ -1,8 +1,7 @@
 /** Tests what `delivery: 'at-least-once'` accepts, what it still reports, and when a finding suggests it. */
-// @module-tag long
+// @module-tag guard
 import { expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../src/service/definition/sink-definition.ts'
-import { LONG } from '../../long.ts'
 import { keyValue, REGISTER } from '../hosting/api/services.ts'
 import { type Handler, outcomeOf, upTo, verdictOf } from './model-service.ts'
 import type { World } from './model-world.ts'
@@ -67,7 +66,6 @@ it('at-least-once delivery is not suggested if another repeat in the topic has o
 
 it.each([true, false])(
   'at-least-once delivery treats copies alike with and without an id (with an id: %s)',
-  LONG,
   async hasId => {
     const handle: Handler = ({ id, n, fault }, world) => {
       if (world.claim('inbox', id) || fault === 'new time') world.memory[n] = world.random()

@@ -1,5 +1,5 @@
 /** Tests each exception of the verdict with two model services: one needs it and passes, and one exceeds its limit. */
-// @module-tag long
+// @module-tag guard
 import { expect, it } from 'vitest'
 import type { StepExemption } from '../../../checkers/exemptions.ts'
 import type { UncomparedReason } from '../../../checkers/sinks.ts'

@@ -1,7 +1,7 @@
 /** Generates services as graphs of topics and tables, and tests that no loss in a required sink is valid. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { idOf, type Model, outcomeOf, upTo } from './model-service.ts'
 
 const STEPS = upTo(4)
@@ -78,7 +78,7 @@ async function checkGraphs(numRuns: number): Promise<void> {
   expect(lossesOnCycles).toBeGreaterThan(numRuns / 5)
 }
 
-describe('a service passes without faults, and never after a step has lost its side effect in one sink', LONG, () => {
+describe('a service passes without faults, and never after a step has lost its side effect in one sink', GUARD, () => {
   it('in 30 graphs', () => checkGraphs(30))
-  it('in 1 000 graphs', NIGHTLY, () => checkGraphs(1_000))
+  it('in 1 000 graphs', LONG, () => checkGraphs(1_000))
 })

@@ -1,5 +1,5 @@
 /** Tests the verdict on topics that the service also reads, and on topics that only get records after a fault. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, requestOf, verdictOf } from './model-service.ts'
 

@@ -7,7 +7,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { missedSinks, requiredSinks } from '../../../src/service/verdict/baseline/required-sinks.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { stepIn as record } from './model-service.ts'
 import { ofService } from '../../workloads/of-kind.ts'
 
@@ -87,7 +87,7 @@ const counts = (permits: number) => ({
   ],
 })
 
-describe('a service with a table of processed events', LONG, () => {
+describe('a service with a table of processed events', GUARD, () => {
   it('fails when a crash loses a result, and needs one reference run for a trial that loses none', async () => {
     const workload = service('')
     const plan = crashPlan(workload)
@@ -118,7 +118,7 @@ describe('a service with a table of processed events', LONG, () => {
     expect(runs).toHaveBeenCalledTimes(2)
   })
 
-  it('is valid if it later completes the record that lacks its result', NIGHTLY, async () => {
+  it('is valid if it later completes the record that lacks its result', LONG, async () => {
     const workload = service('sweeps')
     const { verdict, results } = await runTrial(crashPlan(workload), workload)
     expect(sinkCountsOf(results)).toMatchObject(counts(3))
@@ -126,7 +126,7 @@ describe('a service with a table of processed events', LONG, () => {
   })
 })
 
-it('a record with two side effects in a sink is reported if it loses one, and not as a duplicate', LONG, async () => {
+it('a record with two side effects in a sink is reported if it loses one, and not as a duplicate', GUARD, async () => {
   const workload = service('announces', 2)
   const { findings } = await runTrial(crashPlan(workload), workload)
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic permits'] } }])

@@ -1,5 +1,5 @@
 /** Tests that a timer's write does not count for the step during which it happens, and so hides no dropped step. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/verdict/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'

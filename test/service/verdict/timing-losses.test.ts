@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { byPartition } from '../../../src/service/verdict/baseline/commit-order.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 import { findingsOf, ticketJoin } from '../ticket-join.ts'
 import { memberOf, memberService, OVERTAKEN } from './member-service.ts'
 import {
@@ -138,7 +138,7 @@ it('a result whose rows vary leaves the trial unknown, until the definition says
   expect(await outcomeOf({ handle, sinks }, upTo(12))).toBe('valid')
 })
 
-it('a simulated join that drops an early line fails without any fault, and its twin passes', LONG, async () => {
+it('a simulated join that drops an early line fails without any fault, and its twin passes', GUARD, async () => {
   const [finding] = await findingsOf(ticketJoin('drops-early'), [])
   expect(finding).toMatchObject({ anomaly: 'never-handled', evidence: { overtaken: { topic: 'tickets' } } })
   expect(await findingsOf(ticketJoin('drops-early', { conditions: { overtakingSteps: false } }), [])).toEqual([])

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 
 async function resultWith(check?: () => boolean) {
   const workload = defineService({
@@ -21,13 +21,13 @@ async function resultWith(check?: () => boolean) {
 }
 
 describe('a service that sends a version which the cluster does not serve', () => {
-  it('passes with a warning if it works despite that', LONG, async () => {
+  it('passes with a warning if it works despite that', GUARD, async () => {
     const { verdict, notes = [] } = await resultWith()
     expect(verdict).toBe('valid')
     expect(notes.map(({ kind }) => kind)).toContain('version')
   })
 
-  it('is unknown if its check fails', LONG, async () => {
+  it('is unknown if its check fails', GUARD, async () => {
     const { verdict, reason, reasonCode } = await resultWith(() => false)
     expect([verdict, reasonCode]).toEqual(['unknown', 'unsupported'])
     expect(reason).toMatch(/OffsetCommit v1.*--metadata zookeeper/)

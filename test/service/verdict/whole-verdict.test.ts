@@ -2,13 +2,13 @@
  * Tests the whole verdict on generated services: a correct run is valid and a damaged one is invalid, apart from the
  * cases that `permittedReasons` lets be unknown.
  */
-// @module-tag long
+// @module-tag guard
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { type Case, CASES, changesResult, hasWrongTotal, isRejected, trialOf } from './generated-service.ts'
 import { wholeVerdict } from './whole-verdict.ts'
 
@@ -57,7 +57,7 @@ async function checkCases(numRuns: number): Promise<void> {
 }
 
 it('correct runs are valid and damaged ones invalid, in 30 generated cases', () => checkCases(30))
-it('correct runs are valid and damaged ones invalid, in 10 000 generated cases', NIGHTLY, () => checkCases(10_000))
+it('correct runs are valid and damaged ones invalid, in 10 000 generated cases', LONG, () => checkCases(10_000))
 
 /** The records are 0, 1, 3, 5 and 7, and the faulty service loses record 1. */
 const PLAIN: Case = {

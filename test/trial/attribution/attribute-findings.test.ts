@@ -12,7 +12,7 @@ import type { ClientContext, DrainContext, Workload } from '../../../workloads/c
 import { defineWorkload } from '../../../workloads/user/define-workload.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { served } from '../../../workloads/served.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { withAnyState } from '../../../workloads/kinds.ts'
 import type { RunRecord } from '../../../workloads/run-record.ts'
 
@@ -50,7 +50,7 @@ const billing = (anomaly: string): Workload =>
 
 it.each(['never-billed', 'missing-output'])(
   "a user's loss beside a late commit fails, named %s",
-  LONG,
+  GUARD,
   async anomaly => {
     const { plan } = readPlanFile('test/trial/plans/crash-after-late-commit.trial.json')
     const result = await runAttributed(plan, billing(anomaly), {})
@@ -89,18 +89,18 @@ describe('a duplicate by KAFKA-14359', () => {
     return { ...plain, check: () => result(++runs === 1 ? first : later) }
   }
 
-  it('is known if the run with the fix is decided, and a failure if it is not', LONG, async () => {
+  it('is known if the run with the fix is decided, and a failure if it is not', GUARD, async () => {
     const unknown = { verdict: 'unknown', reason: 'out of time' } as const
     expect(statuses(await runAttributed(plan, checked({}, {}), {}), 'duplicate')).toEqual([FIX])
     expect(statuses(await runAttributed(plan, checked({}, unknown), {}), 'duplicate')).toEqual(['bad'])
   })
 
-  it('leaves a trial unknown that another check could not decide', LONG, async () => {
+  it('leaves a trial unknown that another check could not decide', GUARD, async () => {
     const result = await runAttributed(plan, checked({ verdict: 'unknown', reason: 'out of time' }, {}), {})
     expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['unknown', [FIX]])
   })
 
-  it('does not hide another violation of the run with the fix, which gets its own token', LONG, async () => {
+  it('does not hide another violation of the run with the fix, which gets its own token', GUARD, async () => {
     const duplicate = (await runTrial(plan, plain)).findings.find(({ anomaly }) => anomaly === 'duplicate')!
     const other: Finding = { ...duplicate, checker: 'own', anomaly: 'lost-write', key: 'other-0' }
     const original = (await runTrial(plan, plain)).history.length
@@ -119,7 +119,7 @@ describe('a duplicate by KAFKA-14359', () => {
     expect(await checkPlan(plan, plain, { shrinkBudget: 0 })).toMatchObject({ failure: undefined })
   })
 
-  it('is a failure if the run with the fix is not read back to its end', LONG, async () => {
+  it('is a failure if the run with the fix is not read back to its end', GUARD, async () => {
     let runs = 0
     const workload: Workload = {
       ...plain,
@@ -130,7 +130,7 @@ describe('a duplicate by KAFKA-14359', () => {
     expect(statuses(await runAttributed(plan, workload, {}), 'duplicate')).toEqual(['bad'])
   })
 
-  it('is a failure if the run with the fix parts from the original before the fix acts', LONG, async () => {
+  it('is a failure if the run with the fix parts from the original before the fix acts', GUARD, async () => {
     const processes = new Set<unknown>()
     const workload: Workload = {
       ...plain,

@@ -10,7 +10,7 @@ import { eventsOf } from '../../../src/nemesis/fault.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { withoutFaults } from '../../../src/trial/same-failure.ts'
 import { findWorkload, WORKLOADS } from '../../../workloads/index.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 /** A worker of a share group is killed when the broker has acquired records for it, which only the broker sees. */
 const SHARE_WITNESS =
@@ -36,7 +36,7 @@ it('a fault that waits for an event inside a server gets a trigger for the same 
   }
 })
 
-it('a hardened plan fails in every rehearsal, and in none without its fault', NIGHTLY, async () => {
+it('a hardened plan fails in every rehearsal, and in none without its fault', LONG, async () => {
   const hardened = await harden(plan, workload, wanted, async () => {})
   expect(hardened).toMatchObject({ failures: REHEARSALS, needsFaults: true, faults: [0] })
   const waits = hardened.plan.faults.flatMap(eventsOf).map(({ kind }) => kind)

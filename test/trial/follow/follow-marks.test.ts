@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { runCampaign } from '../../../src/campaign/subjects/simulation/simulated-subject.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
-it('a campaign with defects follows violations, and reaches clients', NIGHTLY, async () => {
+it('a campaign with defects follows violations, and reaches clients', LONG, async () => {
   const marks = new Set<string>()
   await runCampaign({
     generate: { ...DEFAULT_GENERATE_OPTIONS, defects: ['KAFKA-16540', 'KIP-903'] },

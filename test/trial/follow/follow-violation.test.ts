@@ -15,7 +15,7 @@ import { guaranteeConfigOf } from '../../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { UNHARMED } from './unharmed-plan.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const BOUNDS = boundsOf(DEFAULT_GENERATE_OPTIONS)
 const FOLLOW = { shrinkBudget: 0, followWithin: BOUNDS }
@@ -80,7 +80,7 @@ describe('a follow-up', () => {
   // The others need a third broker, or three controllers.
   const fitting = all.filter(one => !one.startsWith('keep-away') && one !== 'change-controller')
 
-  oneIn(4).each(fitting)('%s repeats the violation and owes the same', consequence => {
+  it.each(fitting)('%s repeats the violation and owes the same', consequence => {
     const plan = followUpPlan(past, lead, consequence, BOUNDS)
     expect(guaranteeConfigOf(plan!)).toEqual(guaranteeConfigOf(UNHARMED))
     expect(runPlan(plan!, produceConsume).findings).toContainEqual(violation)

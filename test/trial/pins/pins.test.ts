@@ -19,7 +19,7 @@ import { firstBad } from '../../../src/trial/trial-result.ts'
 import { replayToken } from '../../../src/api/vitest/index.ts'
 import { defineWorkload } from '../../../workloads/user/define-workload.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 afterEach(() => vi.restoreAllMocks())
@@ -78,7 +78,7 @@ it('refuses a plan that waits for an unknown event, and names the nearest', asyn
   })
 })
 
-it('a pin is unknown if a field of its stored input was renamed, although the bug remains', LONG, async () => {
+it('a pin is unknown if a field of its stored input was renamed, although the bug remains', GUARD, async () => {
   const billing = (field: string, isFixed = false) =>
     defineWorkload({
       name: 'billing',
@@ -138,7 +138,7 @@ describe('a pin', LONG, () => {
     expect([run.result.verdict, run.finding?.anomaly]).toEqual(['invalid', 'other-mistake'])
   })
 
-  it('is unknown if its fault cannot fire, and so is the plan file of that replay', async () => {
+  it('is unknown if its fault cannot fire, and so is the plan file of that replay', GUARD, async () => {
     await expect(inTest(token, NO_SENDS)).rejects.toThrow(/unknown.*plan\.faults\[0\]/)
     const { run } = await replay(saved(file), NO_SENDS)
     expect([run.result.verdict, run.model.verdict.badge]).toEqual(['unknown', 'UNKNOWN'])
@@ -152,7 +152,7 @@ describe('a pin', LONG, () => {
     expect(run.finding?.anomaly).toBe('half-done')
   })
 
-  it('is unknown if it has only random events, and none of them happens', async () => {
+  it('is unknown if it has only random events, and none of them happens', GUARD, async () => {
     const choices = { mode: 'explicit', fired: [{ key: 'break:gone', value: 1 }] }
     const { run } = await replay(saved({ ...file, plan: { ...plan, faults: [], choices } }), NO_SENDS)
     expect(run.result.verdict).toBe('unknown')

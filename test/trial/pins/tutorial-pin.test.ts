@@ -1,7 +1,7 @@
 /** The pin of the tutorial against two versions of billing that never reach its trigger. The check `pins` runs all. */
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { FIXED, replayTutorialPin, STILL_WRONG } from './billing-versions.ts'
 
 afterAll(removeFolders)
@@ -12,7 +12,7 @@ it('fails when the service commits once for each batch', LONG, async () => {
   expect(run.finding).toMatchObject({ anomaly: 'never-handled', status: 'bad' })
 })
 
-it('passes when the fix has removed all commits', NIGHTLY, async () => {
+it('passes when the fix has removed all commits', LONG, async () => {
   const { run, pin } = await replayTutorialPin(FIXED['no commits: each start reads all orders again'])
   expect(pin?.missed).toEqual([4, 5])
   expect(run.result.verdict).toBe('valid')

@@ -6,7 +6,6 @@
 import { describe, expect, it, test } from 'vitest'
 import { SqlDatabase, type SqlTransaction } from '../../../workloads/clients/databases/sql-database.ts'
 import { FakeEnv } from '../../kafka/client/fake-env.ts'
-import { oneIn } from '../../long.ts'
 
 const open = (): SqlDatabase =>
   new SqlDatabase('CREATE TABLE accounts (name TEXT PRIMARY KEY, balance INTEGER NOT NULL)')
@@ -183,7 +182,7 @@ describe('a traced transaction', () => {
   const A = "INSERT INTO accounts VALUES ('x', 1)"
   const B = "UPDATE accounts SET balance = 0 WHERE name = 'a'"
 
-  oneIn(4).each([
+  it.each([
     ['a savepoint', [A, 'SAVEPOINT one', B, 'ROLLBACK TO one'], ['accounts/x']],
     ['a savepoint that is used again', [A, 'SAVEPOINT one', B, 'ROLLBACK TO one', B], ['accounts/x', 'accounts/a']],
     ['an outer savepoint', ['SAVEPOINT one', A, 'SAVEPOINT two', B, 'RELEASE two', 'ROLLBACK TO one'], []],

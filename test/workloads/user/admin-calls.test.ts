@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type JudgedTrial, type ScriptContext } from '../../../src/index.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -117,7 +117,7 @@ describe('admin calls', () => {
     await expect(run).rejects.toThrow(/alterConfigs was given min.insync.replicas, on which the guarantees/)
   })
 
-  it('are no loss of Kafka either while brokers fail', NIGHTLY, async () => {
+  it('are no loss of Kafka either while brokers fail', LONG, async () => {
     await logOf(async context => {
       const admin = context.admin()
       const tries = async (call: () => Promise<void>): Promise<void> => call().catch(() => {})

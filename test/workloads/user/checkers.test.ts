@@ -18,7 +18,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
 import { traceRun } from '../../../src/replay/failure-report.ts'
 import { ofUser } from '../of-kind.ts'
@@ -103,7 +103,7 @@ describe('checkers of recorded operations', () => {
     })
   })
 
-  oneIn(3).each([
+  it.each([
     ['a model without reads', WRITES, register, 'unknown'],
     ['a name without reads', [['add', 1, 1]], 'set-full', 'unknown'],
     ['an own checker without operations', WRITES, { ...rising, concerns: () => false }, 'unknown'],

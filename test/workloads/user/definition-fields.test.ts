@@ -9,7 +9,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { type ConsumedRecord, defineWorkload, type JudgedTrial, type ScriptContext } from '../../../src/index.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { trialError } from '../../trial-error.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -130,7 +130,7 @@ describe('brokerConfig', () => {
       (error: Error) => error.message,
     )
 
-  it('gives brokers their settings under the names of server.properties', NIGHTLY, async () => {
+  it('gives brokers their settings under the names of server.properties', LONG, async () => {
     const check = { 'offsets.retention.check.interval.ms': '200' }
     expect(await trialWith({ 'offsets.retention.minutes': '0.02', ...check })).toContain('twice')
     expect(await trialWith({ 'offsets.retention.minutes': '10', ...check })).toBe('valid')

@@ -15,7 +15,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import { withoutFaults } from '../../../src/trial/same-failure.ts'
 import { firstBad } from '../../../src/trial/trial-result.ts'
 import { checkPipeline } from '../../../workloads/user/scripts/check-pipeline.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const checker: PipelineChecker = { name: 'exactly-once', input: 'orders', output: 'copies', id: 'value.id' }
 const base = {
@@ -79,7 +79,7 @@ const copier =
   }
 
 describe('the stop signal', () => {
-  oneIn(3).each(['at its start', 'in a transaction', 'with a restart'] as const)(
+  it.each(['at its start', 'in a transaction', 'with a restart'] as const)(
     'waits for a copier that fails %s',
     async failure => {
       const result = await run(copier(failure), {
@@ -90,7 +90,7 @@ describe('the stop signal', () => {
     },
   )
 
-  oneIn(3).each(['auto-commit', 'transaction', 'none'])('comes after a close only with a commit: %s', async commit => {
+  it.each(['auto-commit', 'transaction', 'none'])('comes after a close only with a commit: %s', async commit => {
     let isStopping: boolean | undefined
     await run(
       async context => {

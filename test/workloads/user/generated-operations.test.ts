@@ -9,7 +9,7 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { counterexampleOf } from '../../../src/replay/counterexample.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { invocationOf } from '../../../workloads/user/operations/generate.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { ofUser } from '../of-kind.ts'
 
 const define = (more: Partial<GeneratorDefinition>) =>
@@ -53,13 +53,13 @@ it('invokes each operation once despite a crash, and the final ones last on ever
   expect(own.slice(-6).map(({ f }) => f)).toEqual(Array(6).fill('read'))
 })
 
-oneIn(3).each([
+it.each([
   ['add', new OperationFailed('no'), 'fail', 'valid', undefined],
   ['add', new Error('timeout'), 'info', 'unknown', 'operation-error'],
   ['read', new Error('timeout'), 'info', 'invalid', 'operation-error'],
   ['read', new OperationFailed('no'), 'fail', 'invalid', 'final-read-incomplete'],
   ['add', undefined, 'info', 'unknown', 'client-stuck'],
-])('completes each %s that gets %s with %s', async (failing, error, type, verdict, reasonCode) => {
+])('completes each %s that gets %s with %s', GUARD, async (failing, error, type, verdict, reasonCode) => {
   const result = await run({
     client:
       context =>
@@ -141,7 +141,7 @@ it('tells the generator its client, and counts the outcomes of each function', a
   })
 })
 
-oneIn(5).each([
+it.each([
   ['Map', { generator: fc.constant({ f: 'add', value: { prices: new Map([['a', 1]]) } }) }],
   ['RegExp', { finalOperations: [{ f: 'read', value: [/a/] }] }],
   [

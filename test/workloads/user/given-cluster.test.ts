@@ -23,7 +23,7 @@ import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { type Files, folderWith } from '../../formats/cluster/cluster-files.ts'
 import { broker, combined, described } from '../../formats/cluster/server-files.ts'
-import { itScaled, NIGHTLY, variants } from '../../long.ts'
+import { itScaled } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
 import { ofCommand, ofScript, ofUser } from '../of-kind.ts'
 
@@ -172,7 +172,7 @@ it.each<[Files, object, string]>([
 
 const ONE_NODE = { c: 'services: { kafka: { image: apache/kafka } }' }
 
-variants.each<[string, Files, object]>([
+it.each<[string, Files, object]>([
   ['two brokers', SHOP, {}],
   ['too few brokers for transactions', { a: broker(1, 'offsets.topic.replication.factor=2') }, { brokers: 2 }],
   ['one node', ONE_NODE, {}],
@@ -201,7 +201,7 @@ variants.each<[string, Files, object]>([
   }
 })
 
-it('a real process runs on a cluster with too few brokers for transactions', NIGHTLY, async () => {
+it('a real process runs on a cluster with too few brokers for transactions', async () => {
   const workload = defineService({
     name: 'copier',
     command: [process.execPath, '../../service/programs/real-copier.cjs'],
@@ -212,7 +212,7 @@ it('a real process runs on a cluster with too few brokers for transactions', NIG
   await expect(runTrials({ workload, seed: 'a', faults: 'none' })).resolves.toBeDefined()
 })
 
-it('shrinking keeps all servers, and the partitions that the files declare', NIGHTLY, async () => {
+it('shrinking keeps all servers, and the partitions that the files declare', async () => {
   const files = { ...WITH_ZOOKEEPER, topics: described('events', ['0,1,2', '1,2,0']) }
   const workload = workloadWith({
     cluster: clusterOf(files),

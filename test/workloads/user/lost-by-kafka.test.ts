@@ -8,7 +8,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 /** The only replica of the partition comes back with nothing. */
 const LOSS: Fault = {
@@ -72,11 +72,11 @@ describe("a finding of a user's check", () => {
     expect(await outcome(finding([0, 1]), [LOSS])).toEqual(['valid', 'allowed read-stays'])
   })
 
-  it('is a failure if one of its records is in a partition that has lost nothing', LONG, async () => {
+  it('is a failure if one of its records is in a partition that has lost nothing', GUARD, async () => {
     expect(await outcome(finding([0, 1], [1, 1]), [LOSS])).toEqual(['invalid', 'bad null'])
   })
 
-  it('makes the verdict unknown if it names no record, or another one of that partition', LONG, async () => {
+  it('makes the verdict unknown if it names no record, or another one of that partition', GUARD, async () => {
     expect(await outcome(finding(), [LOSS])).toEqual(['unknown'])
     expect(await outcome(finding([0, 99]), [LOSS])).toEqual(['unknown'])
   })
@@ -99,7 +99,7 @@ describe('the default check of services', () => {
       allowed: ['handled-twice'],
     })
 
-  it('fails a service that drops a record, although the settings would let Kafka lose it', LONG, async () => {
+  it('fails a service that drops a record, although the settings would let Kafka lose it', GUARD, async () => {
     const { verdict, findings } = await run(copier('drops'))
     expect([verdict, findings]).toMatchObject(['invalid', [{ anomaly: 'never-handled', status: 'bad' }]])
   })
@@ -124,7 +124,7 @@ describe('the default check of services', () => {
   })
 })
 
-it('is unknown whether Kafka has caused the finding of a checker, unless `requires` is empty', LONG, async () => {
+it('is unknown whether Kafka has caused the finding of a checker, unless `requires` is empty', GUARD, async () => {
   const verdictWith = async (more: { readonly requires?: [] }) => {
     const client = (context: ScriptContext) => (context.record('read', null).ok(7), reader(context))
     const workload = defineWorkload({

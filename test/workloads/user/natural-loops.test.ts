@@ -12,7 +12,7 @@ import { defineWorkload, type FinishedTrial, type ScriptContext, type UserFindin
 import { loadConfig } from '../../../src/trial/input/load-config.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { VIRTUAL_CONTEXT, type VirtualFunctions } from '../../../workloads/user/globals/replace-globals.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -73,7 +73,7 @@ describe('a right consumer', () => {
     ).toMatchObject({ valid: 1 })
   })
 
-  it('may loop until it is to stop, and has read the tail by then, also when processes die', NIGHTLY, async () => {
+  it('may loop until it is to stop, and has read the tail by then, also when processes die', LONG, async () => {
     const billing: Client = async context => {
       const step = write(context)
       while (!context.isStopping) await step()
@@ -125,7 +125,7 @@ describe('a right consumer', () => {
     expect(await runTrials({ workload, ...calm })).toMatchObject({ valid: 1, anomalies: { 'client-error:allowed': 1 } })
   })
 
-  it('is started again after the faults, also when they had ended it often', NIGHTLY, async () => {
+  it('is started again after the faults, also when they had ended it often', LONG, async () => {
     const billing: Client = async context => {
       if (context.incarnation < 5) throw new Error('no connection')
       while (context.incarnation === 5 && !context.isStopping) await context.sleep(100)
@@ -249,7 +249,7 @@ describe('a right consumer', () => {
 })
 
 describe('a trial proves nothing, and says why, when', () => {
-  it('the topic does not exist', LONG, async () => {
+  it('the topic does not exist', GUARD, async () => {
     const reads =
       (topic: string | RegExp): Client =>
       async context => {
@@ -274,7 +274,7 @@ describe('a trial proves nothing, and says why, when', () => {
     )
   })
 
-  it('no client reads or does anything', LONG, async () => {
+  it('no client reads or does anything', GUARD, async () => {
     expect(await messageOf(trialOf({ idle: async () => {} }))).toMatch(/no client did anything/)
     expect(
       await messageOf(

@@ -12,7 +12,7 @@ import { withoutFaults } from '../../../src/trial/same-failure.ts'
 import { shrinkFailure } from '../../../src/trial/shrink-failure.ts'
 import { firstBad, type TrialResult } from '../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
 
 type Script = (nemesis: NemesisContext) => Promise<void>
@@ -138,7 +138,7 @@ describe('a nemesis', () => {
     expect(timesOf('fault-stop')).toEqual([healedAt, healedAt])
   })
 
-  it('is stopped if it never returns, and leaves the verdict unknown if it has done nothing', LONG, async () => {
+  it('is stopped if it never returns, and leaves the verdict unknown if it has done nothing', GUARD, async () => {
     const idle = await run(nemesis => nemesis.sleep(Infinity))
     expect(idle).toMatchObject({ verdict: 'unknown', drained: true })
     const endless = await run(async nemesis => {
@@ -163,7 +163,7 @@ describe('a nemesis', () => {
     expect(await run(pausingAfter(Infinity))).toMatchObject({ verdict: 'unknown', faults: [] })
   })
 
-  it('leaves the verdict unknown if the chosen families have none of its faults', LONG, async () => {
+  it('leaves the verdict unknown if the chosen families have none of its faults', GUARD, async () => {
     const result = await run(async nemesis => void nemesis.pause('ticker'), { families: ['clock'] })
     expect(result).toMatchObject({ verdict: 'unknown', faults: [] })
   })

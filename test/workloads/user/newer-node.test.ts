@@ -2,23 +2,21 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { SHELL_ENV } from '../../setup/environment.ts'
 
 afterAll(removeFolders)
 
 const FILES = ['test/service/hosting/node/decisions.test.ts', 'test/workloads/user/virtual-globals.test.ts']
 
-// The version that gates commits is exact, so that a release of Node fails only the nightly tests.
-variants.each([
-  ['26.15.1', 4],
+it.each([
   ['26', 4],
   ['24', 2],
   ['22', 2],
-])('every global of Node %s is classified, and its clocks are virtual', (version, passed) => {
+])('every global of Node %s is classified, and its clocks are virtual', LONG, (version, passed) => {
   const folder = emptyFolder()
   const name = `node-${process.platform}-${process.arch}`
   const install = ['install', '--silent', '--no-save', '--no-audit', '--prefix', folder, `${name}@${version}`]

@@ -12,7 +12,7 @@ import { whyUnknown } from '../../../src/trial/trial-result.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -57,7 +57,7 @@ const throwIf = (isBroken: (value: number) => boolean, error?: Error) => (value:
 const odd = throwIf(value => value % 2 === 1)
 const refusedUntil = (ms: number) => throwIf(() => performance.now() < ms, new OperationFailed('read-only'))
 
-it('an error without a fault leaves the trial unknown, and is named with its line', async () => {
+it('an error without a fault leaves the trial unknown, and is named with its line', GUARD, async () => {
   const { verdict, code, results } = await run(register(odd))
   expect([verdict, code]).toEqual(['unknown', 'operation-error'])
   expect(results.find(({ reason }) => reason)!.reason).toMatch(/no column.*outcomes\.test\.ts:\d+.*OperationFailed/)
@@ -71,7 +71,7 @@ it('an error that needs no fault is found although it comes after one', async ()
 
 it(
   'a function that has worked and then only ends with info is unknown, but not one that ends with fail',
-  LONG,
+  GUARD,
   async () => {
     const isLate = (value: number): boolean => value > 6
     expect(await run(register(throwIf(isLate)))).toMatchObject({ verdict: 'unknown', code: 'operation-error' })
@@ -107,7 +107,7 @@ it('a trial that has checked nothing goes on, unless its plan is of an earlier r
   expect(await run(workload, released(planOf(workload)))).toMatchObject({ code: 'nothing-checked' })
 })
 
-it('a trial that has checked nothing within `recoveryMs` is unknown', async () => {
+it('a trial that has checked nothing within `recoveryMs` is unknown', GUARD, async () => {
   expect(await run(register(refusedUntil(20_000)))).toMatchObject({ verdict: 'unknown', code: 'nothing-checked' })
 })
 
@@ -157,7 +157,7 @@ it('runTrials says how many trials complete the sweep of a pass', LONG, async ()
   expect(Number(/raise `seeds` to (\d+)/.exec(log.mock.calls.join())?.[1])).toBeGreaterThan(2)
 })
 
-it('a campaign without a valid trial fails although it accepts unknown trials', async () => {
+it('a campaign without a valid trial fails although it accepts unknown trials', GUARD, async () => {
   const workload = register(refusedUntil(Infinity))
   const trials = runTrials({ ...SMALL, workload, unknown: 'ignore', report: 'never', out: emptyFolder() })
   await expect(trials).rejects.toThrow('[nothing-checked]')

@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { careless, eager, ordersToDatabase } from '../../../examples/trial.config.ts'
 import { defineWorkload } from '../../../src/index.ts'
 import { replayToken, runTrials } from '../../../src/api/vitest/index.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -29,7 +29,7 @@ const tokenIn = (message: string): string => /\bt6\w{40,}|[^\s']+\.trial\.json/.
 describe('a consumer that keeps its offsets in its own database', () => {
   it(
     'is exactly once when result and offset are written in one transaction, on the seeds that catch the other two',
-    NIGHTLY,
+    LONG,
     async () => {
       const totals = await runTrials({ workload: ordersToDatabase, ...CRASHES, seeds: 45, out })
       // Kafka's own known duplicates reach no database twice here, but are counted by themselves.
@@ -52,7 +52,7 @@ describe('a consumer that keeps its offsets in its own database', () => {
     await expect(replayToken(token, { expect: 'lost-order' })).rejects.toThrow(/workload/)
   })
 
-  it('duplicates an order when the offset is written last', NIGHTLY, async () => {
+  it('duplicates an order when the offset is written last', LONG, async () => {
     const message = await failureOf(runTrials({ workload: eager, ...CRASHES, seeds: 10, shrinkBudget: 0, out }))
     expect(message).toMatch(/^FAIL duplicate-order/)
   })
@@ -97,7 +97,7 @@ describe("what a workload of one's own may do", () => {
     expect(seen).toEqual(['0 k hello y 1 1'])
   })
 
-  it('is unknown, and says why, when a script waits for something outside the simulation', LONG, async () => {
+  it('is unknown, and says why, when a script waits for something outside the simulation', GUARD, async () => {
     const workload = defineWorkload({ name: 'waits', clients: { waits: () => new Promise(() => {}) } })
     expect(await failureOf(runTrials({ workload, ...one }))).toMatch(/waits for something outside the simulation/)
   })

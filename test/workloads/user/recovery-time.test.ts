@@ -7,7 +7,7 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const IN = [{ topic: 'in', partition: 0 }]
 
@@ -88,7 +88,7 @@ it(
   },
 )
 
-it('waits for the session of a crashed service, as long as its JoinGroup has said', NIGHTLY, async () => {
+it('waits for the session of a crashed service, as long as its JoinGroup has said', LONG, async () => {
   const service = defineService({
     name: 'copier',
     entry: '../../service/programs/copier.cjs',

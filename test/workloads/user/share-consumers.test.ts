@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type ScriptContext } from '../../../src/index.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -24,7 +24,7 @@ const queue = (worker: Client, topic = 'jobs') =>
   })
 
 describe('a share consumer', () => {
-  it('ends by itself when all jobs are done, also those of a member that died', NIGHTLY, async () => {
+  it('ends by itself when all jobs are done, also those of a member that died', LONG, async () => {
     const worker: Client = async context => {
       const consumer = context.shareConsumer({ groupId: 'workers' })
       consumer.subscribe(['jobs'])
@@ -60,7 +60,7 @@ describe('a share consumer', () => {
     expect([0, 1, 2].map(offset => deliveries.get(offset))).toEqual([[1], [1, 2], [1]])
   })
 
-  it('that subscribed to a topic that does not exist proves nothing', LONG, async () => {
+  it('that subscribed to a topic that does not exist proves nothing', GUARD, async () => {
     const worker: Client = async context => {
       const consumer = context.shareConsumer({ groupId: 'workers' })
       consumer.subscribe(['job'])

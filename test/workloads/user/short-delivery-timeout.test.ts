@@ -2,17 +2,17 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterAll, expect } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { variants } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
-variants.each([
+it.each([
   [{ deliveryTimeoutMs: 1_000, requestTimeoutMs: 1_000 }, true],
   // As in Kafka, a delivery timeout that the user has not set follows the other two.
   [{ requestTimeoutMs: 60_000 }, false],
-])('with producerConfig %j the trial runs; warning: %s', async (producerConfig, warns) => {
+])('with producerConfig %j the trial runs; warning: %s', LONG, async (producerConfig, warns) => {
   const cwd = emptyFolder()
   writeFileSync(
     join(cwd, 'trial.config.mjs'),

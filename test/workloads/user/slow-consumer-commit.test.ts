@@ -1,15 +1,15 @@
 /** What a user's KIP-848 consumer commits after max.poll.interval.ms, as seen with Kafka's Java client. */
-import { expect } from 'vitest'
+import { expect, it } from 'vitest'
 import { defineWorkload } from '../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
-import { oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
-oneIn(2).each([
+it.each([
   ['nothing without a listener', undefined, 0],
   ['its positions with a listener', { onPartitionsAssigned() {} }, 1],
-])('a consumer that has left its group for a slow poll commits %s', async (_, listener, expected) => {
+])('a consumer that has left its group for a slow poll commits %s', LONG, async (_, listener, expected) => {
   let committed: number | undefined
   const workload = defineWorkload({
     name: 'slow',

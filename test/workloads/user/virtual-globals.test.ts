@@ -13,7 +13,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { replaceGlobals } from '../../../workloads/user/globals/replace-globals.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 // Test files share a process, in which an earlier one may have put the originals back.
 replaceGlobals(globalThis)
@@ -59,7 +59,7 @@ const lastWriteWins =
     }
   }
 
-oneIn(2).each([
+it.each([
   [
     'Date.now',
     lastWriteWins(
@@ -74,7 +74,7 @@ oneIn(2).each([
       () => new Promise(done => setTimeout(done, 200)),
     ),
   ],
-])('finds the writes that a client with %s loses, and repeats the run', async (_, client) => {
+])('finds the writes that a client with %s loses, and repeats the run', LONG, async (_, client) => {
   const result = await trialOf(client, stepBack)
   expect(anomaliesOf(result)).toEqual(['nonlinearizable'])
   expect((await trialOf(client, stepBack)).digests).toEqual(result.digests)

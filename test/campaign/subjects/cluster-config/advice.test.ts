@@ -5,7 +5,7 @@ import { CHANGES } from '../../../../src/campaign/subjects/cluster-config/change
 import { edited, editLines } from '../../../../src/campaign/subjects/cluster-config/cluster-edit.ts'
 import { classesOf, isVoter } from '../../../../src/campaign/subjects/cluster-config/topic-classes.ts'
 import type { DescribedCluster } from '../../../../src/config/described-cluster.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import {
   clusterOf,
   placedTopic,
@@ -77,17 +77,17 @@ describe('advice', () => {
     expect(advice.find(({ id }) => id === 'min-isr')).toMatchObject({ isAdvised: false, fixes: [], costs })
   })
 
-  it('has a flush for each write only if a requirement needs it', NIGHTLY, async () => {
+  it('has a flush for each write only if a requirement needs it', LONG, async () => {
     const trials = trialsOf(THREE_ZONES)
     expect(await adviceFor(trials, ['broker'])).toEqual([])
     expect(await adviceFor(trials, ['power'])).toMatchObject([{ id: 'flush', isAdvised: true }])
   })
 
-  it('moves a voter of two sites to a third', NIGHTLY, async () => {
+  it('moves a voter of two sites to a third', LONG, async () => {
     expect(await advised(TWO_SITES)).toEqual(['more-replicas', 'voters', 'elr'])
   })
 
-  it('joins two changes of which neither helps alone', NIGHTLY, async () => {
+  it('joins two changes of which neither helps alone', LONG, async () => {
     const cluster = withSettings(THREE_ZONES, { defaultReplicationFactor: 1 })
     const [first] = await advised({ ...cluster, producer: { acks: 1, enableIdempotence: false } })
     expect(first).toBe('acks-all+more-replicas')

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { FAILURE_KINDS, type FailureKind } from '../../../../src/campaign/subjects/cluster-config/failures.ts'
 import type { WorkerPool } from '../../../../src/campaign/subjects/simulation/executors/worker-pool.ts'
 import type { DescribedCluster } from '../../../../src/config/described-cluster.ts'
-import { LONG, NIGHTLY, oneIn } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import {
   answersTo,
   BEFORE_4,
@@ -36,7 +36,7 @@ const ACKS_1: DescribedCluster = { ...THREE_ZONES, producer: { acks: 1, enableId
 const all = (answer: string, classes = 3): string[][] => [Array.from({ length: classes }, () => answer)]
 
 describe('a single node', () => {
-  oneIn(4).each([
+  it.each([
     ['broker-power', LOSES_AND_STOPS],
     ['broker-disk', LOSES_AND_STOPS],
     ['maintenance-disk', 'not-tried not-tried'],
@@ -50,7 +50,7 @@ describe('a single node', () => {
     expect(await flushed({ logFlushIntervalMessages: 1 })).toEqual(all(STOPS))
   })
 
-  oneIn(3).each([
+  it.each([
     { logFlushIntervalMessages: 2 },
     { logFlushIntervalMessages: 1_000 },
     { logFlushIntervalMs: 10, logFlushSchedulerIntervalMs: 10 },
@@ -70,7 +70,7 @@ describe('a single node', () => {
     expect([...tried!.answers.values()].map(inShort)).toEqual(all(LOSES_AND_STOPS)[0])
   })
 
-  it('has unknown answers only where a doubt applies', LONG, async () => {
+  it('has unknown answers only where a doubt applies', GUARD, async () => {
     const answers = (doubt: object) =>
       answersTo('broker-killed', { ...ONE_NODE, doubts: [{ reason: 'why', ...doubt }] })
     expect(await answers({ topics: ['new-topic'] })).toEqual([['unknown unknown', STOPS, STOPS]])
@@ -129,13 +129,13 @@ describe('clusters of several servers', LONG, () => {
     expect(answers!.slice(0, 2)).toEqual([LOSES_AND_STOPS, LOSES_AND_STOPS])
   })
 
-  it('does not blame min ISR for a stop of writes with acks=1', NIGHTLY, async () => {
+  it('does not blame min ISR for a stop of writes with acks=1', async () => {
     const cluster = { ...ACKS_1, servers: serversIn(0, ['broker', 'controller'], ['a', 'a', 'b']) }
     const [tried] = await trialsOf(cluster).of(['rack-power'])
     expect(tried!.answers.get('new-topic')!.writes).toMatchObject({ reason: expect.stringContaining('quorum') })
   })
 
-  it('lets a send to a broker without power wait for the request timeout', NIGHTLY, async () => {
+  it('lets a send to a broker without power wait for the request timeout', async () => {
     const waitMs = async (requestTimeoutMs: number) => {
       const [tried] = await trialsOf({ ...THREE_ZONES, producer: { requestTimeoutMs } }).of(['broker-power'])
       return Math.round((tried!.answers.get('new-topic')!.writes as { waitMs: number }).waitMs / 1_000)
@@ -146,7 +146,6 @@ describe('clusters of several servers', LONG, () => {
 
 it.each(Object.entries({ THREE_ZONES, TWO_SITES, TWO_BROKERS, WITH_ZOOKEEPER, ACKS_1 }))(
   'five seeds give the same answers for %s',
-  NIGHTLY,
   async (_name, cluster) => {
     const seen: string[][][] = []
     for (const seed of ['1', '2', '3', '4', '5'])

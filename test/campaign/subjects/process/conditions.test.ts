@@ -31,7 +31,7 @@ import type { SweepOptions } from '../../../../src/campaign/subjects/process/swe
 import type { TrialSummary } from '../../../../src/campaign/subjects/trial-summary.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { NIGHTLY, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { ofCommand } from '../../../workloads/of-kind.ts'
 
 const BATCHER = fileURLToPath(new URL('../../../service/programs/real-batcher.cjs', import.meta.url))
@@ -192,8 +192,9 @@ describe.skipIf(process.platform === 'win32')('a real process', () => {
   }
   const outcomeOf = (run: ProcessRun) => failuresOf(run)[0]?.anomaly ?? (verdictOf(run).reason || run.result.verdict)
 
-  variants.each(MISTAKES)(
+  it.each(MISTAKES)(
     'with the bug $mistake fails only under $conditions, where the correct program passes',
+    LONG,
     async one => {
       const wrong = await runnerOf(one)
       const correct = await runnerOf({ ...one, mistake: '' })
@@ -210,7 +211,7 @@ describe.skipIf(process.platform === 'win32')('a real process', () => {
   )
 })
 
-describe.skipIf(process.platform === 'win32')('a sweep with conditions', NIGHTLY, () => {
+describe.skipIf(process.platform === 'win32')('a sweep with conditions', LONG, () => {
   async function sweep(mistake: string, fields: Fields, options: Partial<SweepOptions>, limits: CampaignLimits = {}) {
     const output = { note() {}, warn() {}, progress() {}, attempt: (write: () => unknown) => (write(), true) }
     const reports = { out: emptyFolder(), writesReports: true, keepsTraces: false, configFile: undefined, words: [] }

@@ -10,7 +10,7 @@ import type { Repetition, Sweep } from '../../../../src/plan/sweep/sweep.ts'
 import { defineService } from '../../../../src/index.ts'
 import { readExperimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const MAILER = fileURLToPath(new URL('../../../service/programs/real-mailer.cjs', import.meta.url))
 const COMMON = { name: 'mailer', instances: 1, feeds: [{ name: 'orders' }] }
@@ -102,7 +102,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     expect(readExperimentToken(failures[0]!.token)).toMatchObject({ metadata: 'zookeeper', anomaly: 'no-progress' })
   })
 
-  it('is unknown if it hangs without `recoveryMs`, but gets a token and a report', NIGHTLY, async () => {
+  it('is unknown if it hangs without `recoveryMs`, but gets a token and a report', async () => {
     const { code, passes, folder } = await run({ ON_ERROR: 'hangs' }, {}, '--faults', 'refuse', '--rounds', '1')
     const { round, token, report } = passes[0].stall!
     expect({ code, round }).toEqual({ code: 2, round: REFUSAL })
@@ -113,7 +113,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
 
 describe.skipIf(process.platform === 'win32')(
   'a real process with broken records, a backlog or late topics',
-  NIGHTLY,
+  LONG,
   () => {
     it('passes if it handles all of it', async () => {
       const extraFields = { brokenRecords: true, backlog: 60, lateTopics: ['orders'] }
@@ -133,7 +133,7 @@ describe.skipIf(process.platform === 'win32')(
   },
 )
 
-describe.skipIf(process.platform === 'win32')('a sweep in two threads', NIGHTLY, () => {
+describe.skipIf(process.platform === 'win32')('a sweep in two threads', LONG, () => {
   it('tries each experiment once', async () => {
     const { code, stderr, passes } = await run({}, { instances: 2 }, '--rounds', '20', '--jobs', '2', '--verbose')
     expect(code, stderr).toBe(0)

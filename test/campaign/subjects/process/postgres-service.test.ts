@@ -9,7 +9,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { Sweep } from '../../../../src/plan/sweep/sweep.ts'
 import { experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const BILLER = [process.execPath, fileURLToPath(new URL('../../../service/programs/real-biller.cjs', import.meta.url))]
 const TABLES = `CREATE TABLE bills (id int PRIMARY KEY, error_message text);
@@ -52,7 +52,7 @@ async function run(variant: string, extraFields: string, ...flags: readonly stri
 }
 
 describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', LONG, () => {
-  it('gets the verdict unknown if it writes only dead letters', NIGHTLY, async () => {
+  it('gets the verdict unknown if it writes only dead letters', async () => {
     const { code, stderr } = await run('logs-errors', `sinks: { 'table bills': { role: 'dead-letter' } }`)
     expect(code, stderr).toBe(2)
     expect(stderr).toContain('table bills')
@@ -79,7 +79,7 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     },
   )
 
-  it('fails if it writes more dead letters than its `limits` allow', NIGHTLY, async () => {
+  it('fails if it writes more dead letters than its `limits` allow', async () => {
     const experiments = [[{ fault: 'cut', point: 'before postgres INSERT bills' } as const]]
     const token = experimentToken({ workload: 'biller', anomaly: 'limit-exceeded', instances: 1, experiments })
     const sinks = `writes: [{ name: 'failed' }], sinks: { 'topic failed': { role: 'dead-letter' } }`
@@ -89,7 +89,7 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     expect(stdout + stderr).toContain('limits.deadLetters')
   })
 
-  it("passes a user's check, although it exits whenever it is idle", NIGHTLY, async () => {
+  it("passes a user's check, although it exits whenever it is idle", async () => {
     const { code, stderr, passes } = await run(
       'ends-when-idle',
       `instances: 2, sinks: { 'table bills': {} }, ${CHECK}`,
@@ -100,7 +100,7 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     expect(passes[0]!.tried).toMatchObject([{ isInjected: true }])
   })
 
-  it('passes when it is killed in the relay of its outbox', NIGHTLY, async () => {
+  it('passes when it is killed in the relay of its outbox', async () => {
     const { code, stderr, passes } = await run(
       'outbox',
       `sinks: { 'table outbox': {} }, allowed: ['handled-twice']`,

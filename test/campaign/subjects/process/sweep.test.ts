@@ -14,7 +14,7 @@ import { RecordTracker } from '../../../../src/trial/process/traffic/record-trac
 import { OUR_TERMS } from '../../../cli/our-terms.ts'
 import { wrappedLine } from '../../../../src/base/text/wrap.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 
 const COPIER = [process.execPath, fileURLToPath(new URL('../../../service/programs/real-copier.cjs', import.meta.url))]
 interface Outcome {
@@ -119,7 +119,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     })
   })
 
-  it('that auto-commit while a write is in flight fail with the cause write-not-awaited', NIGHTLY, async () => {
+  it('that auto-commit while a write is in flight fail with the cause write-not-awaited', async () => {
     const experiments = [[{ fault: 'kill', point: 'before Produce copies' } as const]]
     const token = experimentToken({ workload: 'node', anomaly: 'never-handled', instances: 1, experiments })
     const { code, stdout, stderr } = await trial(emptyFolder(), 'replay', token, ...service('commits-by-timer'))
@@ -129,7 +129,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(stdout.match(/(?<=Fault: |One fault: ).*/g)).toEqual(['kill before Produce copies.'])
   })
 
-  it('that reject every record get the verdict unknown', async () => {
+  it('that reject every record get the verdict unknown', GUARD, async () => {
     const sinks = { 'topic orders.DLT': { role: 'dead-letter' } }
     const rejecting = { name: 'a', command: COPIER, feeds, instances: 1, env: { MISTAKE: 'rejects-all' }, sinks }
     const outcome = await run(projectWith([], rejecting), '--rounds', '0')
@@ -137,7 +137,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(JSON.stringify(outcome)).toMatch(/"reason":"[^"]*orders\.DLT/)
   })
 
-  it('that never start get the verdict unknown, and their output is shown', async () => {
+  it('that never start get the verdict unknown, and their output is shown', GUARD, async () => {
     const { code, stderr } = await run(emptyFolder(), '--', 'sh', '-c', 'echo no such $((6 * 7)); exit 3')
     expect(code).toBe(2)
     expect(stderr).toContain('no such 42')
@@ -149,7 +149,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(outcome.stderr).toContain('--time is too short')
   })
 
-  it('that pass get a summary of at most 8 lines, which counts the experiments', NIGHTLY, async () => {
+  it('that pass get a summary of at most 8 lines, which counts the experiments', async () => {
     const flags = 'run --seed a --jobs 1 --rounds 1 --conditions none --progress none'.split(' ')
     const { code, stdout, stderr } = await trial(projectWith(['none']), ...flags)
     const lines = `${stderr}${stdout}`.trimEnd().split('\n')
@@ -159,7 +159,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(8)
   })
 
-  it('that are tested in shards get a valid merge only from all shards together', async () => {
+  it('that are tested in shards get a valid merge only from all shards together', GUARD, async () => {
     const folder = projectWith(['none'])
     for (const shard of [1, 2]) {
       const flags = `--faults kill --rounds 3 --shard ${shard}/2 --add-reporter jsonl=${shard}.jsonl`

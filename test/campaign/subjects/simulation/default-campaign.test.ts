@@ -12,7 +12,7 @@ import { TRIALS_WITH_PROBES } from '../../../../src/campaign/subjects/simulation
 import type { CheckedRun } from '../../../../src/campaign/subjects/simulation/trial-context.ts'
 import { TrialStages } from '../../../../src/campaign/subjects/simulation/trial-stages.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { LONG, oneIn } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { scheduledRuns } from '../../../service/definition/variants/scheduled-runs.ts'
 import { NO_VARIANTS, ofService, ofSimulated } from '../../../workloads/of-kind.ts'
 
@@ -42,7 +42,7 @@ async function wholeSchedule(workload: Workload) {
   return scheduledRuns(workload, OPTIONS, second!.scheduleLength!)
 }
 
-oneIn(2).each([1, 14])('has all probes and at least 100 trials with a generator and %i writes', async writes => {
+it.each([1, 14])('has all probes and at least 100 trials with a generator and %i writes', LONG, async writes => {
   const trials = await wholeSchedule(serviceWith(writes, GENERATED))
   expect(trials.filter(({ entry }) => 'probes' in entry)).toHaveLength(TRIALS_WITH_PROBES)
   expect(trials.length).toBeGreaterThanOrEqual(100)

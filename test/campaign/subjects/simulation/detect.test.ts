@@ -3,11 +3,11 @@ import { expect, it } from 'vitest'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { detect, isFaultOfDefects } from '../../../../src/campaign/subjects/simulation/detect.ts'
 import { readPlanFile } from '../../../../src/stored/plans/plan-file.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const CLIENTS = { checkers: ['black-box'], jobs: 1, timeMs: 0 } as const
 
-it('finds a shallow defect soon, and the same trial again', NIGHTLY, async () => {
+it('finds a shallow defect soon, and the same trial again', LONG, async () => {
   const search = (): ReturnType<typeof detect> => detect('KAFKA-5494', { ...CLIENTS, baseSeed: 'detect-1', trials: 20 })
   const first = await search()
   const second = await search()
@@ -15,7 +15,7 @@ it('finds a shallow defect soon, and the same trial again', NIGHTLY, async () =>
   expect(second.trials).toBe(first.trials)
 })
 
-it('counts the follow-ups by which monitors lead to a failure for clients', NIGHTLY, async () => {
+it('counts the follow-ups by which monitors lead to a failure for clients', LONG, async () => {
   const options = { ...CLIENTS, baseSeed: 'detect-1', trials: 60 }
   let drawn = 0
   const found = await detect('KIP-841', { ...options, onTrial: () => drawn++ })

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { loadPglite } from '../../../../src/service/databases/postgres/pglite/pglite-package.ts'
 import { FIRST_PROCESSES, MAX_PROCESSES } from '../../../../src/service/databases/postgres/process-pool.ts'
-import { LONG, NIGHTLY, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { runWithDatabase, type WorldOptions } from './world.ts'
 
 const SCHEMA = `create extension citext; create extension pgcrypto;
@@ -36,28 +36,24 @@ describe('the pool of processes', LONG, () => {
     expect([await run(source(3)), await run(source(10))]).toEqual(before)
   })
 
-  it(
-    'gives busy processes engines of their own, in which a trial has the same digest and values',
-    NIGHTLY,
-    async () => {
-      const engines = (): number => new Set(database.forClients.map(({ memory }) => memory)).size
-      const source = `await Promise.all((await open(7, 'listen news')).map(async one => {
+  it('gives busy processes engines of their own, in which a trial has the same digest and values', async () => {
+    const engines = (): number => new Set(database.forClients.map(({ memory }) => memory)).size
+    const source = `await Promise.all((await open(7, 'listen news')).map(async one => {
       await one('begin;' + add(1) + "; do $$ begin perform pg_notify('news', 'A'::citext); end $$")
       print(await one('select (random(), gen_random_bytes(4), clock_timestamp(), txid_current(), pg_backend_pid())'))
       await one('commit')
     }))`
-      const before = await run(source)
-      expect(new Set(before.lines).size).toBe(7)
-      await database.addEngines()
-      expect(engines()).toBe(3)
-      for (let turn = 0; turn < 500; turn++) database.processes.use(database.forClients[3 + (turn % 2)]!)
-      await database.addEngines()
-      expect(engines()).toBe(5)
-      expect(await run(source)).toEqual(before)
-    },
-  )
+    const before = await run(source)
+    expect(new Set(before.lines).size).toBe(7)
+    await database.addEngines()
+    expect(engines()).toBe(3)
+    for (let turn = 0; turn < 500; turn++) database.processes.use(database.forClients[3 + (turn % 2)]!)
+    await database.addEngines()
+    expect(engines()).toBe(5)
+    expect(await run(source)).toEqual(before)
+  })
 
-  variants.each([
+  it.each([
     [
       'runs a second transaction for each of six open ones',
       `await open(6, 'begin')
@@ -132,7 +128,7 @@ describe('the pool of processes', LONG, () => {
   it.each([
     [MAX_PROCESSES, { lines: ['open'], wasExhausted: false }],
     [MAX_PROCESSES + 1, { lines: [], wasExhausted: true }],
-  ])('says whether %i transactions are beyond its limit', NIGHTLY, async (count, outcome) => {
+  ])('says whether %i transactions are beyond its limit', async (count, outcome) => {
     expect(await run(`await open(${count}, 'begin'); print('open')`)).toMatchObject(outcome)
   })
 })

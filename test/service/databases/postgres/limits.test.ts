@@ -7,7 +7,7 @@ import { defineService } from '../../../../src/service/hosting/workload/define-s
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { whyUnknown } from '../../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { coded } from '../../../../checkers/verdict.ts'
 
 const SESSIONS = '../../programs/sessions.cjs'
@@ -45,7 +45,7 @@ describe('a trial with PostgreSQL', LONG, () => {
     await expect(run(given)).rejects.toMatchObject({ code: 'internal' })
   })
 
-  it('has none after an error in the server either, and the next trial is not affected', async () => {
+  it('has none after an error in the server either, and the next trial is not affected', GUARD, async () => {
     const greet = vi.spyOn(PostgresServer.prototype, 'greet').mockImplementation(() => {
       throw new TypeError('planted')
     })

@@ -12,7 +12,7 @@ import { runMigrationProgram } from '../../../../src/service/databases/migration
 import { startOptions } from '../../../../src/service/definition/programs.ts'
 import { trialError } from '../../../trial-error.ts'
 import { inProcessNode } from '../../../../src/service/hosting/node/in-process-node.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-migrations-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -67,7 +67,7 @@ describe('migrations', () => {
     )
   })
 
-  it('create extensions and rows with random keys, and programs get what the service gets', NIGHTLY, async () => {
+  it('create extensions and rows with random keys, and programs get what the service gets', LONG, async () => {
     writeFileSync(join(folder, 'package.json'), '{}')
     writeFileSync(
       join(folder, 'seed.cjs'),

@@ -18,7 +18,7 @@ import { experimentToken } from '../../../../src/stored/tokens/experiment-token.
 import { inProcessNode } from '../../../../src/service/hosting/node/in-process-node.ts'
 import { serviceIn } from '../../../../src/service/hosting/workload/define-service.ts'
 import { emptyFolder, ENTRY, MAIN, realFolder, removeFolders, trial } from '../../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 
 const PROGRAMS = fileURLToPath(new URL('../../programs', import.meta.url))
 const CONFIG = ['--config', 'trial.config.mjs']
@@ -114,7 +114,7 @@ describe.skipIf(process.platform === 'win32')('the real PostgreSQL', LONG, () =>
     expect(new Databases(postmaster.real, 'postgres').tables(false).map(({ rows }) => rows)).toEqual([[], []])
   })
 
-  it('has extensions, but neither listens on a port nor connects to a server', async () => {
+  it('has extensions, but neither listens on a port nor connects to a server', GUARD, async () => {
     const databases = await migrated('CREATE DATABASE shop;\n\\c shop\nCREATE EXTENSION dblink; CREATE TABLE t ()')
     const toItself = `select dblink_connect('host=${postmaster.real.folder} user=postgres dbname=postgres')`
     expect(databases.admit('postgres', 'postgres')).toBe('shop')
@@ -160,7 +160,7 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
     return folder
   }
 
-  it('fails for a wrong total, and its run folder replays without the server', NIGHTLY, async () => {
+  it('fails for a wrong total, and its run folder replays without the server', async () => {
     const experiments = [[{ fault: 'cut', point: 'after postgres UPDATE totals (no id)' } as const]]
     const token = experimentToken({ workload: 'biller', anomaly: 'wrong-state', instances: 1, experiments })
     const folder = project({})
@@ -177,7 +177,7 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
     expect(replayed.stdout).toContain(digests.events)
   })
 
-  it('leaves neither a process nor a folder when the harness is killed', async () => {
+  it('leaves neither a process nor a folder when the harness is killed', GUARD, async () => {
     const asks = `const db = new (require('pg').Client)()
       db.connect().then(() => db.query("SELECT pg_backend_pid() AS pid, current_setting('data_directory') AS path"))
         .then(({ rows }) => require('fs').writeFileSync(process.env.SEEN, JSON.stringify(rows[0])))

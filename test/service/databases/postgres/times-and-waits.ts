@@ -1,7 +1,7 @@
 /** Tests the server's clock, the order of commits, and that nothing waits in vain. `as-postgres.test.ts` runs them. */
 import { describe, expect, it } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
-import { NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 export const STAMPS = `
   create table stamps (at timestamptz default now());
@@ -33,7 +33,7 @@ const MAINTENANCE = [
 
 export function describeTimesAndWaits(run: (source: string) => Promise<string>, database: () => PostgresDatabase) {
   describe('the clock', () => {
-    it('advances from one holder of a row lock to the next', NIGHTLY, async () => {
+    it('advances from one holder of a row lock to the next', LONG, async () => {
       const source = `
         const update = () => one(pool, 'update stamps set at = clock_timestamp() returning at::text')
         print(new Set(await Promise.all(Array.from({ length: 60 }, update))).size)`
@@ -101,7 +101,7 @@ export function describeTimesAndWaits(run: (source: string) => Promise<string>, 
     expect(await run(source)).toBe('ok')
   })
 
-  it('refuses a statement that polls without end', NIGHTLY, async () => {
+  it('refuses a statement that polls without end', LONG, async () => {
     const source = `await a.query('do $$ begin loop perform pg_sleep(0.001); end loop; end $$')`
     await expect(run(source)).rejects.toMatchObject({ code: 'config', message: expect.stringContaining('has waited') })
   })

@@ -7,7 +7,7 @@ import type { Fault } from '../../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { runControl, runTrial } from '../../../../src/trial/run-plan.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { ofService } from '../../../workloads/of-kind.ts'
 import type { ServiceTypes } from '../../../../src/service/hosting/service-state.ts'
 
@@ -43,7 +43,7 @@ describe('a service with Redis', LONG, () => {
     expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: failures[0]!.ids[0]! } }])
   })
 
-  it('gets no verdict if it would swallow a refusal, or if the server dies', async () => {
+  it('gets no verdict if it would swallow a refusal, or if the server dies', GUARD, async () => {
     const swallows = claimer('swallows')
     const hosts = new Set<string>()
     const starts: Observer = { observe: (_event, node) => void hosts.add(String(node)) }
@@ -73,13 +73,13 @@ describe('a service with Redis', LONG, () => {
     expect(seen).toEqual(Array(2).fill(['open now', 2, ['4', '4', '4']]))
   })
 
-  it('has handled a record whose result a later one of its key has overwritten', NIGHTLY, async () => {
+  it('has handled a record whose result a later one of its key has overwritten', async () => {
     const more = { redis: { results: ['latest'] }, feeds: [{ ...FEED, key: () => 'one' }], ordered: true }
     const { workload, plan } = claimer('overwrites', more)
     expect((await runTrial(plan, workload)).verdict).toBe('valid')
   })
 
-  it('is given the time for a job that waits for its next attempt', NIGHTLY, async () => {
+  it('is given the time for a job that waits for its next attempt', async () => {
     const { workload, plan } = claimer('queues')
     expect((await runTrial(plan, workload)).verdict).toBe('valid')
   })

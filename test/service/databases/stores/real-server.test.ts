@@ -9,7 +9,7 @@ import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { PULSE } from '../../../../src/base/runtime/pulse.ts'
 import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
 import { RealServer } from '../../../../src/service/databases/stores/real-server.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 
 const ECHO = `require('node:net').createServer(socket => socket.on('data', bytes => {
   const line = String(bytes)
@@ -38,7 +38,7 @@ async function isRunning(pid: string): Promise<boolean> {
 
 it(
   'exchanges messages larger than the buffers of a socket, in a folder that only its user can enter',
-  LONG,
+  GUARD,
   async () => {
     const { server, ask } = echo()
     const large = 'x'.repeat(2_000_000)

@@ -12,7 +12,7 @@ import type { TrialResult } from '../../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { notesOf } from '../../../../src/trial/users/notes.ts'
 import { sinkCountsOf } from '../../../../src/trial/users/sink-counts.ts'
-import { LONG, NIGHTLY, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const STEPS = { name: 'steps', partitions: 1 }
 
@@ -63,10 +63,10 @@ describe('ordered', () => {
   })
 
   const TABLE = 'CREATE TABLE parcels (parcel TEXT PRIMARY KEY, step INTEGER)'
-  variants.each<[string, Partial<ServiceDefinition>]>([
+  it.each<[string, Partial<ServiceDefinition>]>([
     ['sqlite', { sqlite: true }],
     ['postgres', { postgres: { migrations: TABLE } }],
-  ])('lets the last value of an upsert win in %s', async (STORE, database) => {
+  ])('lets the last value of an upsert win in %s', LONG, async (STORE, database) => {
     const given = { ...database, ordered: true, env: { STORE } }
     const right = await run('', given)
     expect(found(right)).toEqual(['valid'])
@@ -112,7 +112,7 @@ describe('without any fault', LONG, () => {
     expect(found(await run('fails-at-first', { limits: { crashes: 0 } }))).toEqual(['invalid', 'consumer-crashed'])
   })
 
-  it('after a fault neither counts, and the notes are those of the baseline', NIGHTLY, async () => {
+  it('after a fault neither counts, and the notes are those of the baseline', async () => {
     const { plan, workload } = trialOf('stalls fails-at-first', { limits: { waitMs: 24_000 } })
     const action = { kind: 'pause', target: { host: 'broker-3' }, durationUs: 1_000 } as const
     const result = await runTrial({ ...plan, faults: [{ id: 0, when: { at: 0 }, action }] }, workload)

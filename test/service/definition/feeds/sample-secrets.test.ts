@@ -8,7 +8,7 @@ import { givenRecords, givenRoutes } from '../../../../src/init/given/given-inpu
 import { withSamples } from '../../../../src/service/definition/feeds/samples/sampled-input.ts'
 import { projectSecrets } from '../../../../src/service/hosting/secrets/project-secrets.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD } from '../../../long.ts'
 
 afterEach(forgetSecrets)
 afterAll(removeFolders)
@@ -65,7 +65,7 @@ it.each([[[]], [['key']]])('headers that the console consumer prints without a k
   expect(warnings).toHaveLength(1)
 })
 
-it('hundreds of different tokens are all masked', LONG, () => {
+it('hundreds of different tokens are all masked', GUARD, () => {
   const tokens = Array.from({ length: 600 }, (_, at) => createHash('md5').update(`${at}`).digest('base64url'))
   const { shown } = load({ tokens })
   expect(tokens.filter(token => shown.some(text => text.includes(token)))).toEqual([])

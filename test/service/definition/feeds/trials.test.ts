@@ -10,7 +10,7 @@ import { buildTimeline } from '../../../../reports/trace/timeline/build-timeline
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { sinkCountsOf } from '../../../../src/trial/users/sink-counts.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 type Case = Partial<ServiceDefinition> & { readonly feed: Partial<FedTopicDefinition> }
 
@@ -155,7 +155,7 @@ describe('a service with a schema registry', LONG, () => {
   it.each([
     ['PROTOBUF', 'schemas/taxi/trip.proto', 'syntax = "proto3"; message Fare { int32 trip = 1; string city = 2; }'],
     ['JSON', { file: 'schemas/trip.json', references: ['schemas/place.json'] }, '{"type":"object"}'],
-  ])('reads and writes %s', NIGHTLY, async (type, schema, fare) => {
+  ])('reads and writes %s', async (type, schema, fare) => {
     const { run } = trialOf({ ...withRegistry(schema, type, fare), check }, {}, false)
     expect((await run()).verdict).toBe('valid')
   })
@@ -178,7 +178,7 @@ describe('a seeded row', LONG, () => {
     expect(await placesOf(service, {}, false)).toEqual({ verdict: 'valid' })
   })
 
-  it('is inserted into tables that the service creates, and counts when it is deleted', NIGHTLY, async () => {
+  it('is inserted into tables that the service creates, and counts when it is deleted', async () => {
     const service = seeded('DELETE FROM trips WHERE id = $1', { postgres: true, env: { CREATES: TABLES } })
     expect(await placesOf(service, {}, false)).toEqual({ verdict: 'valid', 'table trips (deleted)': 3 })
   })
@@ -188,7 +188,7 @@ describe('a seeded row', LONG, () => {
     await expect(run()).rejects.toMatchObject({ code: 'config', message: expect.stringContaining('foreign key') })
   })
 
-  it('may be in SQLite', NIGHTLY, async () => {
+  it('may be in SQLite', async () => {
     const rest = { sqlite: { file: 'fares.db', migrations: TABLES }, env: { WORK: 'sqlite' } }
     await expectFinding('never-handled', seeded(ENDS.replace('$1', '?'), rest), { COMMITS_FIRST: '1' })
   })

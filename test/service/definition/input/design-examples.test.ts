@@ -7,7 +7,7 @@ import type { JsonTestResults } from 'vitest/reporters'
 import { codeBlocks, readPage, ROOT } from '../../../../scripts/docs/markdown.ts'
 import { stepsOf } from '../../../../scripts/docs/steps.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 /** By then, some minutes have closed. */
 const KILL = { fault: 'kill', before: 'OffsetCommit', nth: 8 }
@@ -35,7 +35,7 @@ it.each(EXAMPLES)('the manual shows lines that the suite of $name has', ({ name,
   for (const line of shown.code.split('\n')) expect(readPage(`examples/${name}/${name}.test.ts`)).toContain(line)
 })
 
-it('finds the mistake of each example, and passes the same trials after its fix', NIGHTLY, () => {
+it('finds the mistake of each example, and passes the same trials after its fix', LONG, () => {
   const cwd = emptyFolder()
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(ROOT, join(cwd, 'node_modules/kafka-trial'))

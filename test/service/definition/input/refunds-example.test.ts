@@ -9,7 +9,7 @@ import { withoutHolds } from '../../../../src/nemesis/holds.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
 /** Vite would transform a linked package, which it does not do with an installed one. */
@@ -28,7 +28,7 @@ function copyExample(): string {
   return folder
 }
 
-it('finds the mistake that needs three steps and a fault, and passes after the fix', NIGHTLY, () => {
+it('finds the mistake that needs three steps and a fault, and passes after the fix', LONG, () => {
   const cwd = copyExample()
   const vitest = () => spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], { cwd, encoding: 'utf8' })
   const replace = (file: string, from: string, to: string): void =>

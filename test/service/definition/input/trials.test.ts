@@ -20,7 +20,7 @@ import { checkPlan } from '../../../../src/trial/check-plan.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { storedParts } from '../../../../workloads/user/input/store-input.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { event, paysOnce, planOf, recordsOf, WALLET, wallet } from './wallet.ts'
 import { ofCommand, ofUser } from '../../../workloads/of-kind.ts'
 
@@ -87,14 +87,14 @@ it('makes the default check of a step with the id of an earlier step', LONG, asy
   expect(result).toMatchObject({ verdict: 'valid', findings: [] })
 })
 
-it('has no verdict if the service refuses one kind of step', NIGHTLY, async () => {
+it('has no verdict if the service refuses one kind of step', LONG, async () => {
   const steps = ['/tickets', '/missing', '/tickets'].map(path => ({ path, port: 8080, body: ticket }))
   const { result, trial } = await runWithoutFaults({ ...TICKETS, entities: [{ name: 'visit', steps }] })
   expect(trial.requests.filter(({ key }) => key === 'visit-1')).toHaveLength(2)
   expect(result.verdict).toBe('unknown')
 })
 
-it('shrinks to one record and one fault, which still fail after the arbitrary has changed', NIGHTLY, async () => {
+it('shrinks to one record and one fault, which still fail after the arbitrary has changed', LONG, async () => {
   const workload = ofUser(wallet({ defaultCheck: false, check: paysOnce, records: [8, 8] }))
   const { plan, finding, result } = (await checkPlan(planOf(workload, 'c'), workload, { shrinkBudget: 200 })).failure!
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one).value)).toMatchObject([
@@ -125,7 +125,7 @@ it('shrinks the values of defineWorkload', LONG, async () => {
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one))).toEqual([{ key: ' ', value: 300 }])
 })
 
-it('keeps the steps of a real process in the token of its failure', NIGHTLY, async () => {
+it('keeps the steps of a real process in the token of its failure', LONG, async () => {
   const command = [process.execPath, fileURLToPath(new URL('../../programs/wallet.cjs', import.meta.url))]
   const service = (cents: number) => {
     const steps = [
@@ -164,7 +164,7 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
   expect(await runSubjects([again], {})).toMatchObject([{ verdict: 'invalid' }])
 })
 
-it('does not pass the token of a real process after a field was renamed', LONG, async () => {
+it('does not pass the token of a real process after a field was renamed', GUARD, async () => {
   const command = [process.execPath, fileURLToPath(new URL('../../programs/wallet.cjs', import.meta.url))]
   const service = (field: string) => {
     const value = (id: number) => fc.record({ id: fc.constant(id), [field]: fc.nat(9) })

@@ -14,7 +14,7 @@ import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { collisionsOf, whyDropped } from '../../../../src/trial/users/input-variants.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD } from '../../../long.ts'
 import { ofService, ofSimulated } from '../../../workloads/of-kind.ts'
 
 const UPSERTS = 'upserts:value.shop,value.sku@1'
@@ -72,7 +72,7 @@ it.each([
   ['', 'valid', 'valid'],
   ['keeps-first', 'invalid', 'invalid'],
   ['deletes-last', 'valid', 'invalid'],
-])('with the mistake "%s", second changes are %s, and all pairs are %s', LONG, async (mistake, ...verdicts) => {
+])('with the mistake "%s", second changes are %s, and all pairs are %s', GUARD, async (mistake, ...verdicts) => {
   const given = ofSimulated(prices(mistake))
   expect([await collisionsOf(given, true), await collisionsOf(given, false)]).toEqual([[UPSERTS], [COLLISIONS]])
   for (const [at, variant] of [UPSERTS, COLLISIONS].entries()) {

@@ -1,5 +1,5 @@
 /** The mixed input has entities beside single records, and shows the mistakes that need one or the other. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import { groupBy } from '../../../../src/base/group-by.ts'
 import { variantOffLine } from '../../../../src/config/variants.ts'
@@ -24,7 +24,7 @@ import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
 import { fakeExperiment, firstTrial, scheduledRuns } from './scheduled-runs.ts'
 import { createTrialRunner } from '../../../../src/campaign/subjects/simulation/campaign-trial.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { stockroom } from './stockroom.ts'
 import { variedDefinition } from '../../../../src/service/definition/variants/variation.ts'
 import { feedIndexOf } from '../../../../src/config/input.ts'
@@ -149,7 +149,7 @@ it('names only the part that a failure needs', async () => {
   expect(variantOffLine(variant!)).toBe("variants: { 'shared:value.accountId': false }")
 })
 
-it('leaves out the id of an event without a note', NIGHTLY, async () => {
+it('leaves out the id of an event without a note', LONG, async () => {
   const { mixed, dropped, others, updates } = await experimentInputs(
     ofSimulated(stockroom({ variants: { 'shared:value.sku': false } })),
   )
@@ -206,8 +206,8 @@ async function firstFailure(workload: Workload, fault: AimedFault) {
 }
 
 for (const [keeps, fault, tags] of [
-  ['usage', PAUSE, NIGHTLY],
-  ['balance', { fault: 'kill', point: 'before OffsetCommit' }, NIGHTLY],
+  ['usage', PAUSE, LONG],
+  ['balance', { fault: 'kill', point: 'before OffsetCommit' }, LONG],
   ['version', { fault: 'pause', point: 'before postgres INSERT accounts' }, LONG],
 ] as const)
   it(`one scenario shows the mistake of a service that keeps a ${keeps}`, { ...tags, timeout: 400_000 }, async () => {
@@ -216,7 +216,7 @@ for (const [keeps, fault, tags] of [
     expect((await runTrial(plan, accounts(keeps))).verdict).toBe('valid')
   })
 
-it('also hits a single record if a later step would overwrite the loss', LONG, async () => {
+it('also hits a single record if a later step would overwrite the loss', async () => {
   const workload = ofSimulated(accounts('copy', 'yes'))
   expect((await experimentInputs(workload)).all).toEqual([undefined, expect.stringContaining(SHARED)])
   const { failure, experiment } = await runTrialOf(workload, '1', { families: [], experiments: ['kill'] })
@@ -224,11 +224,11 @@ it('also hits a single record if a later step would overwrite the loss', LONG, a
   expect([failure?.finding.anomaly, failure?.plan.variant]).toEqual(['never-handled', undefined])
 })
 
-it('needs no second run if each step adds to its entity', NIGHTLY, async () => {
+it('needs no second run if each step adds to its entity', LONG, async () => {
   expect((await experimentInputs(ofSimulated(accounts('balance')))).all).toEqual([`${SHARED}+large-amounts`])
 })
 
-it('finds by default that an entity loses its later steps after an error at the second write', LONG, async () => {
+it('finds by default that an entity loses its later steps after an error at the second write', async () => {
   const workload = ofSimulated(accounts('mirror', 'yes', { instances: 1 }))
   const options = { generate: OPTIONS, baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
   expect((await experimentInputs(workload)).all).toEqual([undefined, expect.stringContaining(SHARED)])

@@ -1,5 +1,5 @@
 /** Real processes under input variants: their batches, their place in a sweep, and a mistake that needs one. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it, vi } from 'vitest'
 import { groupBy } from '../../../../src/base/group-by.ts'
 import { isExperimentToken } from '../../../../src/base/names/token-form.ts'
@@ -22,7 +22,7 @@ import { SweepVariants } from '../../../../src/campaign/subjects/process/variant
 import { variedBatches } from '../../../../src/campaign/subjects/process/variants/varied-batches.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { ORDERS } from './stockroom.ts'
 import { viewsOf } from '../../../../src/plan/conditions/list-views.ts'
 import { ofCommand } from '../../../workloads/of-kind.ts'
@@ -73,7 +73,7 @@ describe('the batches of a variant', () => {
     expect(ids[3]!.map(id => state.isAsked(id).next().done)).not.toContain(true)
   })
 
-  it('give each experiment its own small stock, also if the samples share a few rows', LONG, () => {
+  it('give each experiment its own small stock, also if the samples share a few rows', () => {
     const samples = { ...ORDERS.samples, ids: ['key', 'value.orderId'], shared: ['value.sku'] }
     const seed = { stock: [0, 1, 2].map(n => ({ sku: `LAMP-900000${n}`, available: 3000 })) }
     const { service, batches, skus } = inputOf('small-seeds', { feeds: [{ name: 'orders', samples }], seed })
@@ -141,7 +141,7 @@ describe('a sweep', () => {
   })
 })
 
-describe.skipIf(process.platform === 'win32')('a real process', NIGHTLY, () => {
+describe.skipIf(process.platform === 'win32')('a real process', LONG, () => {
   async function sweep(env: Record<string, string>, options: Partial<SweepOptions>) {
     const subject = new ProcessSubject(ofCommand(stock({ env })), { ...OPTIONS, ...options })
     const [result] = await runSubjects([subject], {})

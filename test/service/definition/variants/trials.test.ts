@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { variantsOf, whyDropped } from '../../../../src/trial/users/input-variants.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
-import { NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { runUnder } from '../../conditions/run-under.ts'
 import { ORDERS, PAYMENTS, stockroom } from './stockroom.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
@@ -18,7 +18,7 @@ for (const [variant, MISTAKE, feeds] of [
   ['small-seeds', 'oversells', [ORDERS]],
   ['entities', 'misses-join', [ORDERS, PAYMENTS]],
 ] as const)
-  it(`only ${variant} shows that a service ${MISTAKE}`, NIGHTLY, async () => {
+  it(`only ${variant} shows that a service ${MISTAKE}`, LONG, async () => {
     const faulty = ofSimulated(stockroom({ feeds, env: { MISTAKE } }))
     expect((await run(faulty)).verdict).toBe('valid')
     expect(await variantsOf(faulty)).toContain(variant)
@@ -27,7 +27,7 @@ for (const [variant, MISTAKE, feeds] of [
     expect((await run(stockroom({ feeds }), variant)).verdict).toBe('valid')
   })
 
-it("drops an event's own id, and input that the service skips", NIGHTLY, async () => {
+it("drops an event's own id, and input that the service skips", LONG, async () => {
   const workload = ofSimulated(stockroom({ env: { SOLD_OUT: 'skips' } }))
   expect(await whyDropped(workload, 'shared:value.orderId')).toBeDefined()
   expect(await whyDropped(workload, 'small-seeds')).toBeDefined()
@@ -35,7 +35,7 @@ it("drops an event's own id, and input that the service skips", NIGHTLY, async (
   expect([verdict, results.flatMap(({ reasonCode }) => reasonCode ?? [])]).toEqual(['unknown', ['variant-rejected']])
 })
 
-it('lets records of one key overwrite a row only if their order is stated', NIGHTLY, async () => {
+it('lets records of one key overwrite a row only if their order is stated', LONG, async () => {
   const key = (id: number) => `payment-${id}`
   const value = (id: number) => ({ paymentId: key(id), orderId: `order-${id}` })
   const feeds = [{ name: 'assignments', key, value, vary: true }]
@@ -49,14 +49,14 @@ it('lets records of one key overwrite a row only if their order is stated', NIGH
   expect((await run(ordered('overtakes'), variant)).findings[0]).toMatchObject({ anomaly: 'out-of-order' })
 })
 
-it('takes values from guards, and leaves out what is switched off', NIGHTLY, async () => {
+it('takes values from guards, and leaves out what is switched off', LONG, async () => {
   const names = await variantsOf(ofSimulated(stockroom({ variants: { shared: false, 'large-amounts': false } })))
   expect(names).toContain('value:value.quantity=40')
   expect(names.filter(name => !name.startsWith('value:'))).toEqual(['small-seeds'])
   expect(await variantsOf(ofSimulated(stockroom({ variants: false })))).toEqual([])
 })
 
-it('explains an oversold stock by the other reader, and keeps the digests of the trial', NIGHTLY, async () => {
+it('explains an oversold stock by the other reader, and keeps the digests of the trial', LONG, async () => {
   const workload = inVariant(stockroom({ env: { MISTAKE: 'oversells' } }), 'small-seeds')
   const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: [] }
   const plan = { ...(await planOfSeed('1', options, workload)), conditions: {} }

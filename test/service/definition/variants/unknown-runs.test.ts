@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../../cli/run-cli.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD } from '../../../long.ts'
 
 afterAll(removeFolders)
 const trial = sharedProcess()
@@ -26,7 +26,7 @@ function run(MISTAKE: string, ids: readonly string[], scenario: string, more: ob
   return trial(folder, 'run', ...FLAGS, '--scenario', scenario)
 }
 
-it('does not pass a service that only sends an alert for a large amount that it loses', LONG, async () => {
+it('does not pass a service that only sends an alert for a large amount that it loses', GUARD, async () => {
   const scenario = 'refuse before POST /credits'
   const result = { 'host pay.example.com': {} }
   const undeclared = await run('alert', ['value.id'], scenario, { sinks: result })
@@ -40,7 +40,7 @@ it('does not pass a service that only sends an alert for a large amount that it 
   expect(JSON.parse(declared.stdout)).toMatchObject({ failures: [{ anomaly: 'never-handled' }] })
 })
 
-it('does not pass a service that loses an update within a batch', LONG, async () => {
+it('does not pass a service that loses an update within a batch', GUARD, async () => {
   const migrations =
     'CREATE TABLE seen (id INTEGER PRIMARY KEY); CREATE TABLE accounts (id TEXT PRIMARY KEY, cents INT)'
   const ids = ['value.id', 'value.account', 'key']

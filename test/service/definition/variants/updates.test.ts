@@ -19,7 +19,7 @@ import { planOfSeed } from '../../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
 import { fakeExperiment, firstTrial } from './scheduled-runs.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { NO_VARIANTS, ofService, ofSimulated, withoutPoints } from '../../../workloads/of-kind.ts'
 import type { SimulatedVariants } from '../../../../workloads/kinds.ts'
 
@@ -120,19 +120,19 @@ describe('a stale write after a pause', { timeout: 400_000 }, () => {
   const paused = { ...generate, scenario }
   const run = (workload: Workload) => firstTrial(workload, '1', { ...options, generate: paused })
 
-  it('is a risk if the updates are inferred', LONG, async () => {
+  it('is a risk if the updates are inferred', GUARD, async () => {
     const { verdict, conditions } = await run(accounts({}, 'yes'))
     expect([verdict, conditions!.droppedVariants]).toEqual(['valid', {}])
     expect(conditions!.risks).toMatchObject([{ anomaly: 'wrong-state', variant: UPDATES }])
   })
 
-  it('is a failure if the definition states them', NIGHTLY, async () => {
+  it('is a failure if the definition states them', LONG, async () => {
     const { finding, plan } = (await run(accounts(STATED, 'yes'))).failure!
     expect([finding.anomaly, plan.variant]).toEqual(['wrong-state', UPDATES])
     expect((await runTrial(plan, accounts(STATED))).verdict).toBe('valid')
   })
 
-  it('is a failure if samples are the steps of an entity', NIGHTLY, async () => {
+  it('is a failure if samples are the steps of an entity', LONG, async () => {
     const feeds = [{ name: 'versions', samples: { file: './samples.jsonl', ids: ['key', 'value.accountId'] } }]
     const entities = [{ name: 'account', steps: [6, 7, 8].map(sample => ({ topic: 'versions', sample })) }]
     const faulty = ofSimulated(accounts({ feeds, entities }, 'yes'))

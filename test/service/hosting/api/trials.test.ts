@@ -20,7 +20,7 @@ import { firstBad } from '../../../../src/trial/trial-result.ts'
 import { sinkCountsOf } from '../../../../src/trial/users/sink-counts.ts'
 import { planOfSeed, surveyPoints } from '../../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { runUnder } from '../../conditions/run-under.ts'
 import { ITEMS, keyValue, lease, REGISTER, SET, withToken } from './services.ts'
 import { isInstance } from '../../../../src/plan/service/one-instance.ts'
@@ -47,15 +47,8 @@ type Service = readonly [api: Omit<ApiDefinition, 'consistency'>, env?: object]
 
 for (const [consistency, anomaly, scenario, keeps, breaks, tier] of [
   ['linearizable', 'nonlinearizable', LAG, [REGISTER, BARRIER], [REGISTER], LONG],
-  [
-    'read-your-writes',
-    'own-write-not-read',
-    LAG,
-    [withToken(REGISTER, 'write')],
-    [withToken(REGISTER, 'read')],
-    NIGHTLY,
-  ],
-  ['monotonic-reads', 'nonmonotonic-read', LAG, [withToken(SET, 'read')], [SET], NIGHTLY],
+  ['read-your-writes', 'own-write-not-read', LAG, [withToken(REGISTER, 'write')], [withToken(REGISTER, 'read')], LONG],
+  ['monotonic-reads', 'nonmonotonic-read', LAG, [withToken(SET, 'read')], [SET], LONG],
   ['convergent', 'not-converged', KILL, [SET], [SET, { GROUP: '1' }], LONG],
 ] as const)
   it(`one service keeps the promise ${consistency}, and one breaks it`, tier, async () => {
@@ -64,7 +57,7 @@ for (const [consistency, anomaly, scenario, keeps, breaks, tier] of [
     expect(firstBad(await runOf(breaks))).toMatchObject({ anomaly })
   })
 
-it('says how stale the reads of a convergent service were', NIGHTLY, async () => {
+it('says how stale the reads of a convergent service were', LONG, async () => {
   const { verdict, results } = await run(keyValue({ ...REGISTER, consistency: 'convergent' }), LAG)
   expect(verdict).toBe('valid')
   const { staleReads, maxStaleUs } = sinkCountsOf(results)!.api!.staleness!
@@ -72,7 +65,7 @@ it('says how stale the reads of a convergent service were', NIGHTLY, async () =>
   expect(maxStaleUs).toBeGreaterThan(1_000_000)
 })
 
-it('keeps a sticky caller with one instance', NIGHTLY, async () => {
+it('keeps a sticky caller with one instance', LONG, async () => {
   const { verdict, history } = await run(keyValue({ ...REGISTER, consistency: 'monotonic-reads', sticky: true }), LAG)
   const late = callsIn(history)
     .filter(({ caller }) => caller > 0)
@@ -81,7 +74,7 @@ it('keeps a sticky caller with one instance', NIGHTLY, async () => {
   expect(verdict).toBe('valid')
 })
 
-it('shrinks a stale read to a write, a read and one fault, and draws them', NIGHTLY, async () => {
+it('shrinks a stale read to a write, a read and one fault, and draws them', LONG, async () => {
   const workload = keyValue(LINEARIZABLE)
   const plan = await planOf(workload, LAG)
   const result = await runTrial(plan, workload)
@@ -102,9 +95,9 @@ it('shrinks a stale read to a write, a read and one fault, and draws them', NIGH
 for (const [consistency, KEEP, expected, tier] of [
   ['linearizable', '99', 'valid', LONG],
   ['linearizable', '2', 'nonlinearizable', LONG],
-  ['linearizable', '1', 'valid', NIGHTLY],
-  ['convergent', '99', 'valid', NIGHTLY],
-  ['convergent', '2', 'not-converged', NIGHTLY],
+  ['linearizable', '1', 'valid', LONG],
+  ['convergent', '99', 'valid', LONG],
+  ['convergent', '2', 'not-converged', LONG],
 ] as const)
   it(`a ${consistency} service that keeps ${KEEP} of the created items is ${expected}`, tier, async () => {
     const api = { ...ITEMS, consistency, keys: ['a'], callers: 1, convergesWithinMs: 2_000 }
@@ -121,11 +114,11 @@ describe('a trial proves nothing', LONG, () => {
       FEW,
     )
 
-  it('if no read returns a written value', async () => {
+  it('if no read returns a written value', GUARD, async () => {
     expect(await run(withRead({ result: ({ body }) => body }))).toMatchObject({ verdict: 'unknown', findings: [] })
   })
 
-  it('if some calls get a 4xx without faults that the definition does not name', async () => {
+  it('if some calls get a 4xx without faults that the definition does not name', GUARD, async () => {
     const { write, read } = REGISTER.operations
     const request: typeof write.request = call =>
       call.id % 3 === 0 ? { path: '/registers/none' } : write.request(call)
@@ -135,20 +128,20 @@ describe('a trial proves nothing', LONG, () => {
     expect((await run(keyValue(api, BARRIER, { ...FEW, refusals: { write: [404] } }))).verdict).toBe('valid')
   })
 
-  it('if no read succeeds', async () => {
+  it('if no read succeeds', GUARD, async () => {
     const { verdict, results } = await run(withRead({ outcome: () => 'unknown' }))
     expect(verdict).toBe('unknown')
     expect(sinkCountsOf(results)!.api!.succeeded).toMatchObject({ read: 0 })
   })
 
-  it('if an instance never listens', NIGHTLY, async () => {
+  it('if an instance never listens', async () => {
     const api = { ...REGISTER, consistency: 'convergent', convergesWithinMs: 2_000 } as const
     const [host] = (await planOf(keyValue(api), [])).operations.filter(isInstance).map(({ client }) => client)
     const { verdict, history } = await run(keyValue(api, { DEAF: host }, FEW))
     expect([verdict, callsIn(history).at(-1)!.final]).toMatchObject(['unknown', { absent: [host] }])
   })
 
-  it('if only the reads without a session token succeed', NIGHTLY, async () => {
+  it('if only the reads without a session token succeed', async () => {
     const { operations } = withToken(REGISTER, 'write')
     const read: ApiOperation = {
       request: ({ key, session }) => ({ path: `/${'offset' in session ? 'sets' : 'registers'}/${key}` }),
@@ -158,13 +151,13 @@ describe('a trial proves nothing', LONG, () => {
     expect(await run(keyValue(api, {}, FEW))).toMatchObject({ verdict: 'unknown', findings: [] })
   })
 
-  it('if every call of an operation is skipped', NIGHTLY, async () => {
+  it('if every call of an operation is skipped', async () => {
     const cas = { argument: fc.constant([1, 2]), request: () => undefined }
     const api = { ...LINEARIZABLE, model: 'cas-register', operations: { ...REGISTER.operations, cas } }
     expect(await run(keyValue(api, BARRIER, FEW))).toMatchObject({ verdict: 'unknown', findings: [] })
   })
 
-  it('if a function of the definition throws', NIGHTLY, async () => {
+  it('if a function of the definition throws', async () => {
     await expect(run(withRead({ result: ({ json }) => json.a.b }))).rejects.toMatchObject({ code: 'config' })
   })
 })
@@ -199,12 +192,12 @@ it('sweeps a service with an API with wrong clocks and isolation, and no other s
   expect(sweptFaults(DEFAULT_GENERATE_OPTIONS, copier).filter(isClientFault)).toEqual([])
 })
 
-it.each(['1', '2', '3'])('the sweep finds a lease that trusts the wall clock, with seed %s', NIGHTLY, async seed => {
+it.each(['1', '2', '3'])('the sweep finds a lease that trusts the wall clock, with seed %s', LONG, async seed => {
   const result = await runUnder(lease(), {}, [{ fault: 'skew-clock', point: 'before Produce leases' }], seed)
   expect(firstBad(result)?.anomaly).toBe('nonlinearizable')
 })
 
-it('sends each operation to its own program', NIGHTLY, async () => {
+it('sends each operation to its own program', LONG, async () => {
   const operations = { ...REGISTER.operations, read: { ...REGISTER.operations.read, service: 'query' } }
   const services = { query: { entry: '../../programs/key-value.ts', env: { KAFKA_BROKERS: '{kafka}' } } }
   const { verdict, history } = await run(
@@ -220,7 +213,7 @@ it.each([
   [1, true],
 ])(
   'after one write with an unknown outcome, where a trial has %i calls or more, the callers go on: %s',
-  NIGHTLY,
+  LONG,
   async (fewest, expected) => {
     const workload = keyValue(LINEARIZABLE, BARRIER, { records: [fewest, 120] })
     const plan = await planOf(workload, [{ fault: 'kill', point: 'before Produce changes', nth: 1 }])
@@ -234,7 +227,7 @@ it.each([
 
 it.skipIf(process.platform === 'win32')(
   'finds the stale read of real processes, beside skipped calls',
-  NIGHTLY,
+  LONG,
   async () => {
     const command = [process.execPath, '--import', LOADER, PROGRAM]
     const { read } = REGISTER.operations
@@ -257,7 +250,7 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it('keeps a token that the service hands out from the history', NIGHTLY, async () => {
+it('keeps a token that the service hands out from the history', LONG, async () => {
   const { verdict, history } = await run(keyValue(LINEARIZABLE, { ...BARRIER, TOKEN: 'By1Wt7Rn4Lv9Pm2Kx8qZ' }, FEW))
   expect(verdict).toBe('valid')
   expect(callsIn(history).find(({ f }) => f === 'write')!.result).toEqual({ access_token: '[credential 1]' })
@@ -274,7 +267,7 @@ it('refuses to compare the sinks of a service that has only calls', () => {
   expect(() => keyValue(LINEARIZABLE, {}, { sinks: {} })).toThrow(expect.objectContaining({ code: 'config' }))
 })
 
-it('checks calls beside the default check', NIGHTLY, async () => {
+it('checks calls beside the default check', LONG, async () => {
   const options = {
     feeds: [{ name: 'orders', value: (id: number) => ({ id }) }],
     writes: [{ name: 'changes', partitions: 1 }, { name: 'bills' }],
@@ -289,7 +282,7 @@ it('checks calls beside the default check', NIGHTLY, async () => {
   expect(await anomalyOf({ COPY: 'all' })).toBe('nonlinearizable')
 })
 
-it('finds that a lease trusts the wall clock, and passes one with a fencing token', NIGHTLY, async () => {
+it('finds that a lease trusts the wall clock, and passes one with a fencing token', LONG, async () => {
   const skew: Experiment = [{ fault: 'skew-clock', point: 'after Fetch leases', nth: 11 }]
   const outcomeOf = async (workload: Workload, isSkewed: boolean) => {
     const result = await run(workload, isSkewed ? skew : [])

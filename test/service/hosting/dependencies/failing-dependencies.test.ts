@@ -9,7 +9,7 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { sideEffectOfCall } from '../../../../src/service/side-effects.ts'
 import { withoutFruitlessCalls } from '../../../../src/service/verdict/observation/call-effects.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
-import { LONG, NIGHTLY, variants } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 
 type Action = ActionOf<'sql-error' | 'http-error' | 'broker-error'>
 const ENTRY = '../../programs/pusher.cjs'
@@ -48,18 +48,18 @@ async function run(faults: readonly Fault[], env: Record<string, string>, more: 
   return { verdict, findings, failures, anomalies: findings.map(({ anomaly }) => anomaly) }
 }
 
-variants.each([
+it.each([
   ['fetch', call('503')],
   ['http', call('reset-before')],
   ['send', fault('broker-error', 'produce', 'MESSAGE_TOO_LARGE')],
   ['sqlite', fault('sql-error', 'sqlite-write', 'SQLITE_FULL')],
-] as const)('finds a swallowed error of %s, and passes the twin', async (VIA, one) => {
+] as const)('finds a swallowed error of %s, and passes the twin', LONG, async (VIA, one) => {
   const { findings, failures } = await run([one], { VIA, SWALLOWS: 'yes' })
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: failures[0]!.ids[0]! } }])
   expect(await run([one], { VIA })).toMatchObject({ verdict: 'valid', findings: [] })
 })
 
-it('takes a record for a dead letter only if its topic has that role, whatever its name', LONG, async () => {
+it('takes a record for a dead letter only if its topic has that role, whatever its name', GUARD, async () => {
   const tooLarge = fault('broker-error', 'produce', 'MESSAGE_TOO_LARGE')
   const parking = (role?: 'dead-letter' | 'bookkeeping') =>
     run([tooLarge], { VIA: 'send', PARKS: 'orders.dlq' }, role && { sinks: { 'topic orders.dlq': { role } } })
@@ -87,7 +87,7 @@ it('takes a call between programs for a result only if no such call leads furthe
   expect(withoutFruitlessCalls([...calls, row])).toEqual([calls[0], row])
 })
 
-it('waits for a late response and for the timeout of fetch, but not for a client without one', NIGHTLY, async () => {
+it('waits for a late response and for the timeout of fetch, but not for a client without one', LONG, async () => {
   expect((await run([call('late', 40_000_000)], { VIA: 'http' }, { allowed: ['handled-twice'] })).verdict).toBe('valid')
   expect((await run([call('no-response')], { VIA: 'fetch' }, { allowed: ['handled-twice'] })).verdict).toBe('valid')
   expect((await run([call('no-response')], { VIA: 'http' })).anomalies).toEqual(['no-progress'])
@@ -98,7 +98,7 @@ it('stores nothing of a commit that a broker refuses', LONG, async () => {
   expect(new Set((await run([refused], { VIA: 'fetch' })).anomalies)).toEqual(new Set(['handled-twice']))
 })
 
-it('counts the calls that an own program accepts, and gives all calls to a check', NIGHTLY, async () => {
+it('counts the calls that an own program accepts, and gives all calls to a check', LONG, async () => {
   const services = { crm: { entry: ENTRY, instances: 1, env: { VIA: 'serve', KAFKA_BROKERS: '{kafka}' } } }
   const env = { VIA: 'fetch', TARGET: 'http://crm/contacts' }
   expect((await run([], { ...env, SWALLOWS: 'yes' }, { services })).anomalies).toEqual(['never-handled'])

@@ -14,7 +14,7 @@ import { experimentToken, readExperimentToken } from '../../../../src/stored/tok
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { planOfSeed, surveyPoints, wasInjected } from '../../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { RunList } from '../../../../src/plan/conditions/run-list.ts'
 import { ofService } from '../../../workloads/of-kind.ts'
 
@@ -127,7 +127,7 @@ describe('a simulated service', LONG, () => {
     expect([list.first('failure'), search.risks]).toMatchObject([undefined, [{ anomaly: 'never-handled', require }]])
   })
 
-  it('exceeds its limit of dead letters only at a listed response', NIGHTLY, async () => {
+  it('exceeds its limit of dead letters only at a listed response', async () => {
     const sinks = { 'host chat.example.com': {}, 'topic dlq': { role: 'dead-letter' } } as const
     const limited = { sinks, limits: { deadLetters: 0 } } as const
     const at401 = (more: object) =>

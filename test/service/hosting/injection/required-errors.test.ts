@@ -9,7 +9,7 @@ import { pointOfName, scenarioOf } from '../../../../src/plan/sweep/scenario.ts'
 import type { InjectionPoint } from '../../../../src/config/injection-point.ts'
 import { INJECTED_ERRORS } from '../../../../src/simulator/api/injected-errors.ts'
 import { surveyPoints } from '../../../../src/trial/users/scenario-trial.ts'
-import { LONG, variants } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { findingsOf, ticketJoin } from '../../ticket-join.ts'
 
 const TIMEOUTS = ['statement-timeout', 'lock-timeout']
@@ -65,7 +65,7 @@ it('the sweep finds a service that swallows only a deadlock', LONG, async () => 
   ])
 })
 
-variants.each<[string, Partial<ServiceOptions>, readonly string[]]>([
+it.each<[string, Partial<ServiceOptions>, readonly string[]]>([
   ['http', {}, ['no-response']],
   ['sqlite', { sqlite: { file: 'orders.db' }, instances: 1 }, ['SQLITE_BUSY', 'SQLITE_IOERR']],
   ['redis', { redis: { results: ['order:*'] } }, ['conflict', 'unavailable', 'full', 'too-many-clients']],
@@ -78,7 +78,7 @@ variants.each<[string, Partial<ServiceOptions>, readonly string[]]>([
     },
     [...OF_WRITE, 'serialization-failure', 'too-many-connections'],
   ],
-])('each error of %s fires, and a service that retries passes', async (STORE, more, expected) => {
+])('each error of %s fires, and a service that retries passes', LONG, async (STORE, more, expected) => {
   const workload = defineService({
     name: 'keeper',
     entry: '../../programs/keeper.cjs',

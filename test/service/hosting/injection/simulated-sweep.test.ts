@@ -16,7 +16,7 @@ import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../../.
 import { runTrials } from '../../../../src/api/vitest/index.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { reportOf } from '../../../reports/planted-mistakes.ts'
 import { stockroom } from '../../definition/variants/stockroom.ts'
 
@@ -105,7 +105,7 @@ describe('a scenario', () => {
     await expect(planOf(mailer, [step])).rejects.toMatchObject({ code: 'config' })
   })
 
-  it('that never fires fails its test, also if unknown trials are accepted', LONG, async () => {
+  it('that never fires fails its test, also if unknown trials are accepted', GUARD, async () => {
     const scenario = [{ before: 'Produce bills', fault: 'kill' }] as const
     const options = { workload: mailer, seed: 'a', seeds: 1, unknown: 'ignore', out: emptyFolder() } as const
     await expect(runTrials({ ...options, scenario })).rejects.toThrow('before Produce bills')
@@ -124,7 +124,7 @@ describe('a scenario', () => {
   })
 })
 
-it('an unavailable coordinator stalls a service that ignores the crash of its consumer', NIGHTLY, async () => {
+it('an unavailable coordinator stalls a service that ignores the crash of its consumer', LONG, async () => {
   const serviceThat = (mistake: string) => defineService({ ...fieldsOf(mistake), instances: 1, outageMs: 120_000 })
   const scenario = 'refuse before FindCoordinator'
   const stalling = serviceThat('ignores-crash')
@@ -168,7 +168,7 @@ describe('the injection points', () => {
     expect(released.result.digests).toEqual(present.result.digests)
   })
 
-  it('have no credential of a path, and a `*` does not stand for a path with a name of its own', LONG, async () => {
+  it('have no credential of a path, and a `*` does not stand for a path with a name of its own', GUARD, async () => {
     const service = defineService(
       fieldsOf('random-path checks-first', 'http://mail.example.com/fakeSECRETtok3n9876abcd'),
     )
@@ -244,12 +244,12 @@ describe('trial run', LONG, () => {
     expect((await trial(folder, 'replay', seed, ...elsewhere, '--scenario', 'kill before EndTxn')).code).toBe(2)
   })
 
-  it('is unknown if none of the named faults can fire', async () => {
+  it('is unknown if none of the named faults can fire', GUARD, async () => {
     const flags = ['--faults', 'move-leader', '--brokers', '1', '--seeds', '1']
     expect((await trial(projectWith(fieldsOf('')), 'run', ...FLAGS, ...flags)).code).toBe(2)
   })
 
-  it('divides the sweep among shards, and trial merge joins their tables', NIGHTLY, async () => {
+  it('divides the sweep among shards, and trial merge joins their tables', async () => {
     const folder = projectWith(fieldsOf(''))
     const flags = [...FLAGS, '--faults', 'cut,move-leader', '--seeds', '4']
     for (const shard of [1, 2])

@@ -14,7 +14,7 @@ import { RecordTracker } from '../../../../src/trial/process/traffic/record-trac
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { isWeak, planOfSeed, surveyPoints, wasInjected } from '../../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 
 const REFUSE = 'refuse before postgres UPDATE bookings'
 const file = fileURLToPath(new URL('../../programs/lifecycle.jsonl', import.meta.url))
@@ -40,7 +40,7 @@ describe('steps 2 and 3 update the same column', LONG, () => {
   it.each([
     ['paid', REFUSE],
     ['cancelled', `${REFUSE} of sample 3`],
-  ])('a swallowed error for %s shows in the experiment %s', async (type, text) => {
+  ])('a swallowed error for %s shows in the experiment %s', GUARD, async (type, text) => {
     const faulty = lifecycle(type)
     const { firstTier } = planSweep((await surveyPoints(faulty)).points, { faults: ['refuse'], seed: '' })
     expect(firstTier.map(experimentText)).toContain(text)

@@ -57,7 +57,6 @@ it('shows the same stacks after a compiler has wrapped their formatter, as Babel
   expect(await seenIn(clone())).toEqual(SEEN)
 })
 
-/** The checks of a commit run the short tests on Node 20, and the long tests on Node 24. */
 it('lets a service store all that it observes, with the same digests in two folders, traced or not', LONG, async () => {
   async function storedIn(project: string, options?: RunOptions) {
     symlinkSync(join(PACKAGE, 'node_modules'), join(project, 'node_modules'))

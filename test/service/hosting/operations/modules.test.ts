@@ -10,7 +10,7 @@ import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { firstBad, type TrialResult } from '../../../../src/trial/trial-result.ts'
 import { notesOf } from '../../../../src/trial/users/notes.ts'
 import { planOfSeed } from '../../../../src/trial/users/scenario-trial.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { isInstance, withOneInstance } from '../../../../src/plan/service/one-instance.ts'
 
@@ -130,7 +130,7 @@ it('keeps the default check of feeds, except for the state that operations write
   expect(firstBad(await run(writingTo('copies'), 'kill before OffsetCommit'))?.anomaly).toBe('handled-twice')
 })
 
-it('reports a failed check even if the service may skip all of its feed', LONG, async () => {
+it('reports a failed check even if the service may skip all of its feed', GUARD, async () => {
   const workload = defineService({
     name: 'skipping',
     entry: '../../programs/operations-and-feed.mjs',

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import type { RefusedConnection } from '../../../../src/plan/sweep/sweep.ts'
 import type { ServiceDefinition } from '../../../../src/service/definition/definition.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { requireNamespaces } from './decoys.ts'
 import { type Session, withSession } from './session.ts'
 
@@ -61,32 +61,40 @@ describe.skipIf(process.platform !== 'linux')('an isolated process', LONG, () =>
     expect(outcome).toEqual({ lines: ['201', '201', '201', '200', 'true'], urls, refused: [] })
   })
 
-  it('reaches no port and no Unix socket of this machine, and its refused connections are reported', async () => {
-    const path = join(emptyFolder(), 'a server')
-    const tcp = await realServer()
-    const unix = await realServer({ path })
-    const { lines, refused } = await run(`await get('http://127.0.0.1:${tcp.port}')
+  it(
+    'reaches no port and no Unix socket of this machine, and its refused connections are reported',
+    GUARD,
+    async () => {
+      const path = join(emptyFolder(), 'a server')
+      const tcp = await realServer()
+      const unix = await realServer({ path })
+      const { lines, refused } = await run(`await get('http://127.0.0.1:${tcp.port}')
       await send(${JSON.stringify(path)}, 'GET / HTTP/1.0\\r\\n\\r\\n')
       await send({ host: 'queue.test', port: 5673 }, 'AMQP\\0\\0\\x09\\x01')`)
-    expect(lines).toEqual(['ECONNREFUSED', 'ECONNREFUSED', 'ECONNRESET'])
-    expect([tcp.connected.mock.calls, unix.connected.mock.calls]).toEqual([[], []])
-    expect(refused).toEqual([
-      { host: 'queue.test', port: 5673 },
-      { host: 'localhost', port: tcp.port },
-    ])
-  })
+      expect(lines).toEqual(['ECONNREFUSED', 'ECONNREFUSED', 'ECONNRESET'])
+      expect([tcp.connected.mock.calls, unix.connected.mock.calls]).toEqual([[], []])
+      expect(refused).toEqual([
+        { host: 'queue.test', port: 5673 },
+        { host: 'localhost', port: tcp.port },
+      ])
+    },
+  )
 
-  it('reaches a server of `passThrough` directly, by variable and by proxy, but under no other name', async () => {
-    const { port } = await realServer()
-    const url = `http://localhost:${port}/`
-    const { lines, urls } = await run(
-      `await get('${url}'); await get(process.env.REAL); await get('http://other.test:${port}/')
+  it(
+    'reaches a server of `passThrough` directly, by variable and by proxy, but under no other name',
+    GUARD,
+    async () => {
+      const { port } = await realServer()
+      const url = `http://localhost:${port}/`
+      const { lines, urls } = await run(
+        `await get('${url}'); await get(process.env.REAL); await get('http://other.test:${port}/')
       await send(new URL(process.env.HTTP_PROXY).port, 'GET ${url} HTTP/1.1\\r\\nhost: localhost\\r\\n\\r\\n')`,
-      { isolate: { passThrough: [`127.0.0.1:${port}`] }, env: { REAL: url } },
-    )
-    expect(lines.slice(0, 4)).toEqual(['418', '418', '201', expect.stringContaining(' 418 ')])
-    expect(urls).toEqual([`http://other.test:${port}/`])
-  })
+        { isolate: { passThrough: [`127.0.0.1:${port}`] }, env: { REAL: url } },
+      )
+      expect(lines.slice(0, 4)).toEqual(['418', '418', '201', expect.stringContaining(' 418 ')])
+      expect(urls).toEqual([`http://other.test:${port}/`])
+    },
+  )
 
   it('reaches the instances of another program in turn, which all listen on one port', async () => {
     const command = node(`net.createServer(socket => socket.end('{instance}')).listen(80, () => console.log('up'))`)

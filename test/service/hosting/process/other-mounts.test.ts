@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { emptyFolder, ENTRY, realFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { GUARD, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { requireNamespaces, trialOn } from './decoys.ts'
 
 afterAll(removeFolders)
@@ -98,7 +98,7 @@ describe.skipIf(process.platform !== 'linux')('files outside the project', () =>
     ['a service that ends', `${DELETE}; exit 1`, {}, 2],
     ['`setup`', '', { fields: { setup: [`${DELETE}; true`] } }, 64],
     ['a client', `${DELETE}; exit 1`, { words: ['client', '--producer', './start', '--faults', 'none'] }, 2],
-  ])('are named if they refuse a write of %s', NIGHTLY, async ([, script, options, expected]) => {
+  ])('are named if they refuse a write of %s', LONG, async ([, script, options, expected]) => {
     const { code, output, changed } = await trialAfter(script, options)
     expect([code, changed], output).toEqual([expected, []])
     expect(output).toMatch(REFUSED)

@@ -15,7 +15,7 @@ import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, realFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { type Machine, requireNamespaces, trialOn } from './decoys.ts'
 import { withSession } from './session.ts'
 
@@ -155,7 +155,7 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
       () => ({ without: 'unshare' }),
       /^there are no namespaces$/,
     ],
-  ])('are unchanged %s, and each run starts from what `setup` wrote', async (_, layout, machine, why = /^$/) => {
+  ])('are unchanged %s, and each run starts from what `setup` wrote', GUARD, async (_, layout, machine, why = /^$/) => {
     const { contents, starts, trial, tmpdir } = user(layout)
     const before = contents()
     const { code, output } = await trial(machine(), ...RUN)
@@ -169,7 +169,7 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
   it.skipIf(process.getuid?.() !== 0).each<[string, Layout]>([
     ['on disk', {}],
     ['in memory', { home: '.', tmp: 'tmp' }],
-  ])('of other owners can be written in a user namespace, and only they are copied, %s', async (_, layout) => {
+  ])('of other owners can be written in a user namespace, and only they are copied, %s', GUARD, async (_, layout) => {
     const { cwd, contents, starts, trial } = user(layout)
     write(cwd, { large: 'a'.repeat(2 ** 24), unwritable: 'a'.repeat(2 ** 24) })
     for (const [path, uid, mode] of [
@@ -198,7 +198,7 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
     ['doctor', 64],
     ['init --config new.config.ts -- ./start', 64],
     ['client --producer ./start', 64],
-  ])('are safe without namespaces, because `trial %s` starts nothing unasked', async (line, expected) => {
+  ])('are safe without namespaces, because `trial %s` starts nothing unasked', GUARD, async (line, expected) => {
     const { contents, starts, trial } = user({ hasSetup: false })
     const before = contents()
     const { code, output } = await trial({ without: 'unshare' }, ...line.split(' '))
@@ -206,7 +206,7 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
     expect(output).toMatch(/your home folder[^]*to enable isolation[^]*TRIAL_ALLOW_UNISOLATED=1/)
   })
 
-  it('are protected by the copy after the consent, and by namespaces wherever there are any', async () => {
+  it('are protected by the copy after the consent, and by namespaces wherever there are any', GUARD, async () => {
     const { cwd, contents, starts, trial } = user({ hasSetup: false })
     const before = contents()
     const prefix = ['env', 'TRIAL_ALLOW_UNISOLATED=1']
@@ -227,29 +227,33 @@ describe.skipIf(process.platform !== 'linux')("the user's files", LONG, () => {
     expect(readFileSync(join(cwd, 'state'), 'utf8')).toBe('changed\n')
   })
 
-  it.each([undefined, 'unshare'] as const)('are unchanged by `init` and `client` (failing tool: %s)', async without => {
-    const { cwd, contents, starts, trial } = user({ home: 'shop/home' })
-    write(cwd, {
-      start: readFileSync(join(cwd, 'start'), 'utf8')
-        .replace(/exec .*/, 'exit 1')
-        .replaceAll('$NAMED', 'named'),
-    })
-    const before = contents()
-    await trial({ without }, 'client', '--producer', './start', '--faults', 'none', '--allow-unisolated')
-    const ofClient = starts().length
-    await trial(
-      { without },
-      'init',
-      '--allow-unisolated',
-      '--config',
-      join(cwd, 'reports/new.config.ts'),
-      '--',
-      './start',
-    )
-    expect([contents(), starts().length > ofClient]).toEqual([before, true])
-  })
+  it.each([undefined, 'unshare'] as const)(
+    'are unchanged by `init` and `client` (failing tool: %s)',
+    GUARD,
+    async without => {
+      const { cwd, contents, starts, trial } = user({ home: 'shop/home' })
+      write(cwd, {
+        start: readFileSync(join(cwd, 'start'), 'utf8')
+          .replace(/exec .*/, 'exit 1')
+          .replaceAll('$NAMED', 'named'),
+      })
+      const before = contents()
+      await trial({ without }, 'client', '--producer', './start', '--faults', 'none', '--allow-unisolated')
+      const ofClient = starts().length
+      await trial(
+        { without },
+        'init',
+        '--allow-unisolated',
+        '--config',
+        join(cwd, 'reports/new.config.ts'),
+        '--',
+        './start',
+      )
+      expect([contents(), starts().length > ofClient]).toEqual([before, true])
+    },
+  )
 
-  it('in the temporary folder stay as they are, and what input changes there is compared', async () => {
+  it('in the temporary folder stay as they are, and what input changes there is compared', GUARD, async () => {
     const { cwd, tmpdir: folder, trial } = user()
     const main = readFileSync(join(cwd, 'main.cjs'), 'utf8')
     const counting = `require('fs').appendFileSync('${folder}/total', String(Math.random()).slice(-3) + ' ') ?? fetch(`

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import type { Sweep } from '../../../../src/plan/sweep/sweep.ts'
 import { emptyFolder, ENTRY, realFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { LONG, variants } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { requireNamespaces, type Machine, trialOn } from './decoys.ts'
 
 afterAll(removeFolders)
@@ -61,7 +61,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     ['as the user of the tests', {}],
     ['as an ordinary user', { prefix: ['unshare', '--map-user=1000', '--map-group=1000'] }],
     ['without nft', { without: 'nft' }],
-  ])('an isolated service works with its own addresses, %s', async (_, machine) => {
+  ])('an isolated service works with its own addresses, %s', GUARD, async (_, machine) => {
     const outcome = await run({ decoys: LAPTOP, ...machine }, project(HOST_ONLY, "'kafka:9092'"))
     expect(outcome, outcome.output).toMatchObject({
       code: 0,
@@ -79,6 +79,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     ['db.example.test', [], 'sqlalchemy.url = postgresql://app@db.example.test/app'],
   ])(
     'without namespaces nothing starts if it could reach %s, despite --allow-unisolated',
+    GUARD,
     async (server, decoys, setting) => {
       const cwd = project(HOST_ONLY)
       writeFileSync(join(cwd, 'app.ini'), setting)
@@ -92,7 +93,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     },
   )
 
-  it('without namespaces, `passThrough` does not open other HTTPS hosts', async () => {
+  it('without namespaces, `passThrough` does not open other HTTPS hosts', GUARD, async () => {
     const cwd = project(HOST_ONLY)
     configure(cwd, { isolate: { passThrough: ['localhost:5672'] } })
     writeFileSync(join(cwd, 'app.ini'), 'payments = https://pay.test/charges')
@@ -108,7 +109,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     expect(outcome, outcome.output).toMatchObject({ code: 0, reached: [], network })
   })
 
-  variants.each([
+  it.each([
     [HOST_ONLY, []],
     ["6379, 'localhost'", ['localhost:6379']],
   ])('a definition with `isolate: false` runs after a warning, and connect(%s) reaches %j', async (cache, reached) => {
@@ -137,23 +138,27 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     expect(outcome.output).toMatch(warning)
   })
 
-  it.each([undefined, 'unshare'] as const)('`init` migrates no real database (failing tool: %s)', async without => {
-    const cwd = emptyFolder()
-    mkdirSync(join(cwd, '.venv/bin'), { recursive: true })
-    const files = {
-      'requirements.txt': 'confluent-kafka\npsycopg2\nalembic\n',
-      'main.py':
-        'import psycopg2\nfrom confluent_kafka import Consumer\nConsumer({}).subscribe(["orders"])\nwhile True: pass\n',
-      'alembic.ini': 'sqlalchemy.url = postgresql://app@localhost:5432/app\n',
-      '.venv/pyvenv.cfg': '',
-      // The tests need only Node, so this interpreter only makes the connection that alembic would.
-      '.venv/bin/python': `#!/bin/sh\n[ "$2" = alembic ] || exit 1\nNODE_OPTIONS= exec '${process.execPath}' -e "
+  it.each([undefined, 'unshare'] as const)(
+    '`init` migrates no real database (failing tool: %s)',
+    GUARD,
+    async without => {
+      const cwd = emptyFolder()
+      mkdirSync(join(cwd, '.venv/bin'), { recursive: true })
+      const files = {
+        'requirements.txt': 'confluent-kafka\npsycopg2\nalembic\n',
+        'main.py':
+          'import psycopg2\nfrom confluent_kafka import Consumer\nConsumer({}).subscribe(["orders"])\nwhile True: pass\n',
+        'alembic.ini': 'sqlalchemy.url = postgresql://app@localhost:5432/app\n',
+        '.venv/pyvenv.cfg': '',
+        // The tests need only Node, so this interpreter only makes the connection that alembic would.
+        '.venv/bin/python': `#!/bin/sh\n[ "$2" = alembic ] || exit 1\nNODE_OPTIONS= exec '${process.execPath}' -e "
         net.connect(5432, 'localhost', () => { fs.writeFileSync('${started(cwd)}', ''); process.exit() })"`,
-    }
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text, { mode: 0o755 })
-    const { reached, output } = await trialOn({ decoys: LAPTOP, without }, cwd, 'init', '--allow-unisolated')
-    const config = readFileSync(join(cwd, 'trial.config.ts'), 'utf8')
-    expect(reached).toEqual([])
-    expect([existsSync(started(cwd)), config.includes('alembic')], output).toEqual([!without, !without])
-  })
+      }
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text, { mode: 0o755 })
+      const { reached, output } = await trialOn({ decoys: LAPTOP, without }, cwd, 'init', '--allow-unisolated')
+      const config = readFileSync(join(cwd, 'trial.config.ts'), 'utf8')
+      expect(reached).toEqual([])
+      expect([existsSync(started(cwd)), config.includes('alembic')], output).toEqual([!without, !without])
+    },
+  )
 })

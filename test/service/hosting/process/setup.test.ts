@@ -10,7 +10,7 @@ import type { ServiceDefinition, ServiceOptions } from '../../../../src/service/
 import { Launch, withEnvFiles } from '../../../../src/service/hosting/process/launch.ts'
 import { serviceIn } from '../../../../src/service/hosting/workload/define-service.ts'
 import { emptyFolder, ENTRY, filesIn, realFolder, removeFolders } from '../../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { requireNamespaces, trialOn } from './decoys.ts'
 
 afterAll(removeFolders)
@@ -134,20 +134,20 @@ it.each<[string, object]>([
 describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
   beforeAll(requireNamespaces)
 
-  it('runs once for all threads and reaches no decoy, and each trial starts from its result', async () => {
+  it('runs once for all threads and reaches no decoy, and each trial starts from its result', GUARD, async () => {
     const folder = project({}, {}, checking(`trial.sql('select sum(uses)::int as n from rules')[0].n === 4`))
     await expectValid(folder, ...RUN, '--seeds', '4', '--jobs', '2')
     expect(runsIn(folder)).toBe(1)
   })
 
-  it('starts nothing without a namespace, even if no server is in sight', async () => {
+  it('starts nothing without a namespace, even if no server is in sight', GUARD, async () => {
     const folder = project()
     const outcome = await trialOn({ decoys: [], without: 'unshare' }, folder, ...ONE, '--allow-unisolated')
     expect(outcome).toMatchObject({ code: 64, reached: [], output: expect.stringContaining('--allow-real-servers') })
     expect(runsIn(folder)).toBe(0)
   })
 
-  it('a failing command has its masked output in the error', async () => {
+  it('a failing command has its masked output in the error', GUARD, async () => {
     const setup = ['true', 'echo "key $PARTNER"; exit 3', `touch ${COUNTS}/$(basename $PWD)`]
     const folder = project()
     await expect(serviceIn(folder, { ...COUNTED, setup }).prepare!()).rejects.toMatchObject({
@@ -159,13 +159,13 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
     expect(runsIn(folder)).toBe(0)
   })
 
-  it('runs once for equal definitions, and again for other variables', NIGHTLY, async () => {
+  it('runs once for equal definitions, and again for other variables', async () => {
     const folder = project()
     for (const env of [{}, {}, { MODE: '1' }]) await serviceIn(folder, { ...COUNTED, env }).prepare!()
     expect(runsIn(folder)).toBe(2)
   })
 
-  it('without a namespace, the flag starts it in a run and in the replay of a token', NIGHTLY, async () => {
+  it('without a namespace, the flag starts it in a run and in the replay of a token', async () => {
     const folder = project({ setup: 'node seed.cjs "$SHOP_DB"' }, {}, checking('false'))
     const on = (...args: readonly string[]) => trialOn({ decoys: [7001], without: 'unshare' }, folder, ...args)
     const run = await on(...ONE, '--no-shrink', '--allow-real-servers', '--add-reporter', 'json=result')
@@ -179,7 +179,7 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
     expect(runsIn(folder)).toBe(2)
   })
 
-  it('ends a command that waits for Kafka', { ...NIGHTLY, timeout: 120_000 }, async () => {
+  it('ends a command that waits for Kafka', { timeout: 120_000 }, async () => {
     const code =
       `setInterval(() => require('net').connect(process.env.KAFKA_BROKERS.split(':')[1])` +
       `.on('error', () => {}), 500)`
@@ -193,7 +193,7 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
   it.each([
     ['PGlite', {}, 2],
     ['a real server', { server: 'postgres' }, 1],
-  ])('prepares %s for real processes, and no result has a secret', NIGHTLY, async (_, server, runs) => {
+  ])('prepares %s for real processes, and no result has a secret', async (_, server, runs) => {
     const fields = { ...AS_COMMAND, postgres: { ...SERVICE.postgres, ...server } }
     const main = MAIN.replace('await db', 'await fetch(`http://partner.test/${process.env.PARTNER}`); await db')
     const folder = project(fields, { 'main.cjs': main }, checking(`trial.sql('select from seen').length === 0`))
@@ -213,32 +213,27 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
     expect(runsIn(folder)).toBe(runs)
   })
 
-  it(
-    'prepares MySQL, MongoDB and Redis in one command, at unusual ports',
-    { ...NIGHTLY, timeout: 300_000 },
-    async () => {
-      const seed = `import pymongo, pymysql, redis
+  it('prepares MySQL, MongoDB and Redis in one command, at unusual ports', { timeout: 300_000 }, async () => {
+    const seed = `import pymongo, pymysql, redis
 redis.Redis(port=7001, password='own').set('limit', 7)
 pymongo.MongoClient('mongodb://127.0.0.1:7002/?directConnection=true').shop.limits.insert_one({'n': 7})
 with pymysql.connect(host='127.0.0.1', port=7003, user='shop', password='own', database='shop', autocommit=True) as db:
     db.cursor().execute('create table limits select 7 as n')`
-      const fields = {
-        redis: true,
-        mongodb: true,
-        mysql: true,
-        setup: [...SERVICE.setup, 'PYTHONPATH=lib python3 seed.py'],
-      }
-      const found =
-        `[trial.redis('get', 'limit'), trial.mongodb('shop.limits')[0].n, ` +
-        `trial.mysql('select n from limits')[0].n]`
-      const folder = project(fields, { 'seed.py': seed }, checking(`${found}.join() === '7,7,7'`))
-      install(folder, 'pymongo==4.10.1', 'pymysql==1.1.1', 'redis==5.2.1')
-      await expectValid(folder, ...RUN, '--seeds', '2', '--jobs', '2')
-      expect(runsIn(folder)).toBe(1)
-    },
-  )
+    const fields = {
+      redis: true,
+      mongodb: true,
+      mysql: true,
+      setup: [...SERVICE.setup, 'PYTHONPATH=lib python3 seed.py'],
+    }
+    const found =
+      `[trial.redis('get', 'limit'), trial.mongodb('shop.limits')[0].n, ` + `trial.mysql('select n from limits')[0].n]`
+    const folder = project(fields, { 'seed.py': seed }, checking(`${found}.join() === '7,7,7'`))
+    install(folder, 'pymongo==4.10.1', 'pymysql==1.1.1', 'redis==5.2.1')
+    await expectValid(folder, ...RUN, '--seeds', '2', '--jobs', '2')
+    expect(runsIn(folder)).toBe(1)
+  })
 
-  it('works with Alembic', { ...NIGHTLY, timeout: 300_000 }, async () => {
+  it('works with Alembic', { timeout: 300_000 }, async () => {
     const folder = project(
       { postgres: true, setup: ['PYTHONPATH=lib python3 -m alembic upgrade head', ...SERVICE.setup] },
       {
@@ -262,7 +257,7 @@ def upgrade():
   it.each([
     ['PGlite', { postgres: true }, ['--seeds', '2', '--jobs', '2']],
     ['a real server', { ...AS_COMMAND, postgres: { server: 'postgres' } }, ['--jobs', '1']],
-  ])('works with Flyway on %s', { ...NIGHTLY, timeout: 300_000 }, async (_, fields, flags) => {
+  ])('works with Flyway on %s', { timeout: 300_000 }, async (_, fields, flags) => {
     const jars = [
       'org.flywaydb:flyway-core:10.22.0',
       'org.flywaydb:flyway-database-postgresql:10.22.0',

@@ -7,6 +7,7 @@ import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { filesIn, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { installed, program, proposedIn } from '../../../init/projects.ts'
+import { GUARD } from '../../../long.ts'
 
 afterAll(removeFolders)
 
@@ -29,7 +30,7 @@ async function redeliver(USES: string, more: object = {}) {
   return { cwd, code, output: (stdout + stderr).replace(/\s+/g, ' ') }
 }
 
-it('a ledger and a counter that a redelivery writes again leave the trial unknown, unlike a cache', async () => {
+it('a ledger and a counter that a redelivery writes again leave the trial unknown, unlike a cache', GUARD, async () => {
   const { cwd, code, output } = await redeliver('ledger points cache', { redis: true })
   expect(output).toContain(choiceFor('key points:*'))
   expect(output).toContain(choiceFor('file ledger.csv'))
@@ -37,7 +38,7 @@ it('a ledger and a counter that a redelivery writes again leave the trial unknow
   expect([code, existsSync(join(cwd, 'ledger.csv'))]).toEqual([2, false])
 })
 
-it('a listed file fails, also in the replay of its recording, which has no secret', async () => {
+it('a listed file fails, also in the replay of its recording, which has no secret', GUARD, async () => {
   const { cwd, code, output } = await redeliver('audit', { sinks: { 'file audit.log': {} } })
   expect([code, output]).toEqual([1, expect.stringMatching(/handled-twice.*file audit\.log/)])
   const replay = await trial(cwd, 'replay', /reports\/\S+?(?=\/report\.html)/.exec(output)![0])
@@ -52,7 +53,7 @@ it('a listed file fails, also in the replay of its recording, which has no secre
   expect(files.join()).not.toContain('Jane')
 })
 
-it('a total and binary state without ids leave the trial unknown', async () => {
+it('a total and binary state without ids leave the trial unknown', GUARD, async () => {
   const { code, output } = await redeliver('total journal compiles starts')
   expect(output).toContain(choiceFor('file total'))
   expect(output).toContain("add to `sinks`: 'file journal.db': { role: 'bookkeeping' }")
@@ -60,7 +61,7 @@ it('a total and binary state without ids leave the trial unknown', async () => {
   expect(code).toBe(2)
 })
 
-it('a total without ids fails as a result', async () => {
+it('a total without ids fails as a result', GUARD, async () => {
   const { code, output } = await redeliver('total', { sinks: { 'file total': {} } })
   expect([code, output]).toEqual([1, expect.stringMatching(/FAIL .*file total/)])
   expect(output).not.toContain('wrote to PUT')
@@ -74,7 +75,7 @@ it('a file for each record passes, beside a declared log and state, a log of sta
   expect(output).not.toContain('handler.bin')
 })
 
-it('a service that writes only files gets no fault, and so does not pass', async () => {
+it('a service that writes only files gets no fault, and so does not pass', GUARD, async () => {
   const { code, output } = await redeliver('offline ledger', { sinks: { 'file ledger.csv': {} } })
   expect(code, output).toBe(2)
 })

@@ -13,7 +13,7 @@ import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { addSinkCounts, sinkCountsOf, sinkLines } from '../../../../src/trial/users/sink-counts.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 
 const service = (MODE: string, more: Partial<ServiceOptions> = {}): Workload =>
   defineService({
@@ -123,7 +123,7 @@ describe('a service with feeds and requests', LONG, () => {
   })
 })
 
-it('is unknown, with the last response, if no request is accepted', LONG, async () => {
+it('is unknown, with the last response, if no request is accepted', GUARD, async () => {
   const { verdict, results } = await run(service('awaited', { requests: [{ path: '/tickets', port: 8080 }] }))
   expect(verdict).toBe('unknown')
   expect(results.find(({ checker }) => checker === 'tickets')).toMatchObject({

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag guard
 /** Plants a dummy secret in each source, for each runtime, and searches all that the commands print and write. */
 import { mkdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag guard
 /** The failure of a suite whose input has secrets can be read, shared and repeated. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -13,7 +13,7 @@ import { Masks } from '../../../../src/service/hosting/secrets/masks.ts'
 import { RunCredentials } from '../../../../src/service/hosting/secrets/run-credentials.ts'
 import { noteFolderOf } from '../../../../src/service/hosting/secrets/secret-references.ts'
 import { withMaskedNames } from '../../../../src/stored/migrations/point-names.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD } from '../../../long.ts'
 
 beforeEach(forgetSecrets)
 afterEach(forgetSecrets)
@@ -63,7 +63,7 @@ it('a recording shows an ordinary path, and a released token that masks it still
   expect(withMaskedNames(stored, [point], { masks, settings: [] })).toEqual([[{ fault: 'kill', point }]])
 })
 
-it('a plain word is masked in data, but not where the harness uses it', LONG, () => {
+it('a plain word is masked in data, but not where the harness uses it', GUARD, () => {
   add('.env', 'DB_PASSWORD', 'record')
   add('.env', 'DOOR', 'swordfish')
   const sentence = 'The record `a record` of swordfish went to /record/1.'
@@ -76,17 +76,17 @@ it('a plain word is masked in data, but not where the harness uses it', LONG, ()
   expect([maskedOutput(shown), masked('a record')]).toEqual([shown, 'a [DB_PASSWORD]'])
 })
 
-it('a noun that the harness counts stays', LONG, () => {
+it('a noun that the harness counts stays', GUARD, () => {
   add('.env', 'MODE', 'record', 'trials')
   expect(maskedSentences('1 record, in 3 trials.')).toBe('1 record, in 3 trials.')
 })
 
-it("a word of the harness is masked in a service's sentence", LONG, () => {
+it("a word of the harness is masked in a service's sentence", GUARD, () => {
   add('.env', 'DB_PASSWORD', 'admin')
   expect(maskedSentences('login failed with admin for app')).toBe('login failed with [DB_PASSWORD] for app')
 })
 
-it('a secret is masked as a key and as a state, unless the harness has that name', LONG, () => {
+it('a secret is masked as a key and as a state, unless the harness has that name', GUARD, () => {
   add('.env', 'DOOR', 'winter-garden', 'crash', 'clientId')
   expect(masked({ 'winter-garden': 1, state: 'winter-garden', kind: 'crash', clientId: 'crash' })).toEqual({
     '[DOOR]': 1,

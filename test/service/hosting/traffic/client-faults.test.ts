@@ -9,7 +9,7 @@ import { buildEndTxnMarker } from '../../../../src/kafka/protocol/records/contro
 import { buildBatch, stampOffsets } from '../../../../src/kafka/protocol/records/record-batch.ts'
 import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { abortedIds } from '../../../../src/service/hosting/traffic/aborted-records.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 
 /** Runs a copier whose connections go silent at its second send. */
 function runSilenced(more: Partial<ServiceDefinition>, settleUs = 60_000_000) {
@@ -65,7 +65,7 @@ it.each(['hangs', 'drops-late'])(
   },
 )
 
-it("does not attribute a finding of the user's check by its name", LONG, async () => {
+it("does not attribute a finding of the user's check by its name", GUARD, async () => {
   const { verdict, findings } = await runSilenced({ check: () => [{ anomaly: 'no-progress', title: 'Mine.' }] })
   expect([verdict, findings.find(({ title }) => title === 'Mine.')?.status]).toEqual(['invalid', 'bad'])
 })

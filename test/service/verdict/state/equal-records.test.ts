@@ -1,7 +1,7 @@
 /**
  * Tests that a repeat does not hide a loss among equal rows, records or calls, if anything in the run tells them apart.
  */
-// @module-tag long
+// @module-tag guard
 import { expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../../src/service/definition/sink-definition.ts'
 import { checkedParts } from '../../../../src/trial/users/sink-counts.ts'

@@ -1,5 +1,5 @@
 /** Tests the state comparison of text that has a random part. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import { type Delivery, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'
 

@@ -1,5 +1,5 @@
 /** Tests the state comparison: what it reports, what it accepts, and when it cannot tell. */
-// @module-tag long
+// @module-tag guard
 import { describe, expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../../src/service/definition/sink-definition.ts'
 import {

@@ -2,7 +2,7 @@
  * Tests the state comparison for a service that stores offsets. A reference run leaves out dead-lettered records, but
  * must still give the other records the offsets that they had in the trial.
  */
-// @module-tag long
+// @module-tag guard
 import { hash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf } from '../model-service.ts'

@@ -10,7 +10,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { reportFailure } from '../../../../src/replay/run-store/report-failure.ts'
 import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { shrinkWithConditions } from '../../../../src/trial/shrink-conditions.ts'
-import { LONG, oneIn } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 import { drawnPlans } from '../../../plan/fixture.ts'
 
 const WORDS = 'faults of clients'
@@ -71,7 +71,7 @@ const longFaultsOf = (plan: Plan): Fault[] =>
   plan.faults.filter(fault => namesClient(fault) && durationMsOf(fault) > sessionMsOf(plan))
 
 describe('plans', () => {
-  oneIn(4).each([
+  it.each([
     ['partition', ['clog', 'partition']],
     ['crash', ['pause']],
     ['clock', ['clock-step']],

@@ -15,7 +15,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { whyUnknown } from '../../../../src/trial/trial-result.ts'
 import { notesOf } from '../../../../src/trial/users/notes.ts'
-import { LONG } from '../../../long.ts'
+import { GUARD, LONG } from '../../../long.ts'
 import { checkPlan } from '../../../../src/trial/check-plan.ts'
 
 type Behaviour = (context: ScriptContext) => Promise<void>
@@ -96,7 +96,7 @@ it('does not blame the faults for errors that also occur without them', LONG, as
   expect(await run(closed, { client: () => closed })).toMatchObject({ findings: [], code: 'operation-error' })
 })
 
-it('does not pass a function that stays broken while another works', LONG, async () => {
+it('does not pass a function that stays broken while another works', GUARD, async () => {
   const client: GeneratorDefinition['client'] =
     ({ incarnation }) =>
     async ({ f }) =>
@@ -139,7 +139,7 @@ it.each([
   expect(findings).toMatchObject([{ anomaly: 'no-progress', title: `The final read of n1 ${end}` }])
 })
 
-it('is unknown if a final read fails without a time for recovery', async () => {
+it('is unknown if a final read fails without a time for recovery', GUARD, async () => {
   const refused = () => Promise.reject(new OperationFailed('refused'))
   const result = await run(closed, { ...setWith(refused), recoveryMs: false }, noFaults)
   expect(result).toMatchObject({ findings: [], code: 'final-read-incomplete' })

@@ -30,7 +30,7 @@ import { clientsSeenFrom } from '../../../../../src/service/hosting/node/librdka
 import { COMPILERS } from '../../../../../src/service/hosting/node/librdkafka/module/recipe.ts'
 import { runControl } from '../../../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../../../src/trial/users/control-runs.ts'
-import { LONG } from '../../../../long.ts'
+import { GUARD, LONG } from '../../../../long.ts'
 
 const top = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(top, { recursive: true, force: true }))
@@ -183,7 +183,7 @@ describe('a program without its module', LONG, () => {
     expect(await outcome('Kafka.features()')).toBe('1 valid')
   })
 
-  it('is unknown, with the command that installs them, even if it catches the error', async () => {
+  it('is unknown, with the command that installs them, even if it catches the error', GUARD, async () => {
     const text = await outcome(USE)
     expect(text).toContain('unknown')
     expect(text.replace(/\s+/g, ' ')).toContain('npm install --save-dev --save-exact @yowasp/clang@')

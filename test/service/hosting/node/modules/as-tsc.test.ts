@@ -1,13 +1,13 @@
 /**
  * TypeScript does in the loader what it does when `tsc` has built it. The expected lines are those of TypeScript 5.9;
- * a long test builds the programs, and compares again.
+ * a slow test builds the programs, and compares again.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../../src/base/package-folder.ts'
-import { LONG, NIGHTLY } from '../../../../long.ts'
+import { LONG } from '../../../../long.ts'
 import { SHELL_ENV } from '../../../../setup/environment.ts'
 import { byNode, Host, project } from './project.ts'
 
@@ -163,7 +163,7 @@ describe('with TypeScript 5.9', LONG, () => {
     execFileSync('npm', args, { env: SHELL_ENV, shell: process.platform === 'win32' })
   })
 
-  it('the built programs print the expected lines', NIGHTLY, () => {
+  it('the built programs print the expected lines', () => {
     const programs = Object.entries(PROGRAMS)
     const folders = programs.map(([, program]) => written(program))
     spawnSync(process.execPath, [join(compiler, 'bin/tsc'), '--build', ...folders, '--noCheck'])

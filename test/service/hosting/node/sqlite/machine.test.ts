@@ -9,7 +9,7 @@ import { Engine } from '../../../../../src/service/databases/sqlite/engine.ts'
 import { MemoryStorage } from '../../../../../src/service/databases/sqlite/storage.ts'
 import { folder, output, trial, type TrialOptions } from '../programs.ts'
 import { required } from './packages.ts'
-import { LONG } from '../../../../long.ts'
+import { GUARD, LONG } from '../../../../long.ts'
 
 /** Prints what it finds, commits three rows, and leaves a transaction open that is larger than the cache. */
 const writer = (file: string, pragmas: string): string => `
@@ -92,7 +92,7 @@ it('takes the time zone from its machine, which is UTC for migrations and checks
   expect(new DatabaseCopy(new Map()).connection.all(sql)).toEqual([{ time: '00:00:00' }])
 })
 
-it('begins each trial with the file of the project, and never changes it', async () => {
+it('begins each trial with the file of the project, and never changes it', GUARD, async () => {
   const copy = new DatabaseCopy(new Map())
   copy.connection.exec('PRAGMA journal_mode = WAL; CREATE TABLE t (a); INSERT INTO t VALUES (1)')
   const bytes = Buffer.from(copy.close().get('')!)

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { REPORTER_NAMES } from '../../../../../src/cli/reporters/index.ts'
 import { filesIn, removeFolders, trial } from '../../../../cli/run-cli.ts'
-import { LONG } from '../../../../long.ts'
+import { GUARD } from '../../../../long.ts'
 import tokens from '../../../../released/f946f5e9/tokens.json' with { type: 'json' }
 import { releasedProject } from '../../../../released/project.ts'
 import { CLIENT, dummiesIn, project } from '../../secrets/dummies.ts'
@@ -79,7 +79,7 @@ async function expectNoSecrets(cwd: string, ...args: readonly string[]) {
 const REPORTERS = ['pretty', ...REPORTER_NAMES.map(name => `${name}=out/${name}.txt`)].join()
 const RUN = ['run', '--seed', 'a', '--faults', 'kill', '--reporter', REPORTERS]
 
-describe.skipIf(process.platform === 'win32')('planted secrets', LONG, () => {
+describe.skipIf(process.platform === 'win32')('planted secrets', GUARD, () => {
   it('are not in what init writes, nor in the results of its config', async () => {
     const cwd = project(FILES)
     const { stdout, stderr } = await trial(cwd, 'init', '--no-try')
