@@ -1,6 +1,6 @@
 /** Which mounts a process can reach, and which lines of its output tell of a write that isolation has refused. */
 import { expect, it } from 'vitest'
-import { refusedWriteIn } from '../../../src/backend/processes/files/refused-write.ts'
+import { isWritableOutside, refusedWriteIn } from '../../../src/backend/processes/files/refused-write.ts'
 import { MountTable } from '../../../src/backend/processes/namespace/mount-table.ts'
 
 const MOUNTS = new MountTable(String.raw`3 1 0:3 / /data/old rw - tmpfs hidden rw
@@ -28,7 +28,13 @@ it.each([
   ['open out/report.csv: read-only file system', true],
   ["rm: cannot remove '/data/team/out': Value too large for defined data type", true],
   ['open /database/out: read-only file system', false],
+  ['retryable codes: EAGAIN, EROFS', false],
   ['cannot execute INSERT in a read-only transaction', false],
 ])('%s tells of a write that only isolation refuses: %s', (line, isRefused) => {
-  expect(refusedWriteIn(line, () => MOUNTS)).toBe(isRefused ? line : undefined)
+  expect(refusedWriteIn(line, path => isWritableOutside(path, MOUNTS, () => true))).toBe(isRefused ? line : undefined)
+})
+
+it('does not blame isolation for a write that the user has no permission for', () => {
+  const couldWrite = (path: string) => isWritableOutside(path, MOUNTS, () => false)
+  expect(refusedWriteIn('cannot open /var/log/app.log (Read-only file system)', couldWrite)).toBeUndefined()
 })
