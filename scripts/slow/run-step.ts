@@ -10,7 +10,7 @@ import type { Result } from './table.ts'
 /** Tests spend some of their time waiting for processes. */
 export const WORKERS = Number(process.env['VITEST_MAX_WORKERS'] ?? Math.ceil(availableParallelism() * 1.5))
 
-export interface Step {
+interface Step {
   readonly checks: readonly Check[]
   readonly env: NodeJS.ProcessEnv
   readonly deadline: number

@@ -10,7 +10,6 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command, Option } from 'commander'
 import { REPORTING_TIME } from '../../../bench/detect/processor-time.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
-import { cacheFolder } from '../../../src/base/files/cache-folder.ts'
 import { buildModules } from '../../../src/service/hosting/node/librdkafka/module/build-modules.ts'
 import { clientAt, COMPILER_PACKAGES } from '../../../src/service/hosting/node/librdkafka/module/installed.ts'
 import { campaign, expectValid, trial } from '../stores/projects.ts'
@@ -37,7 +36,6 @@ const options = new Command('check-librdkafka')
   .option('--seeds <N>', 'trials of the correct wallet', '30')
   .option('--programs <N>', 'generated programs', '200')
   .option('--seed <N>', 'seed of the generated programs', process.env['TEST_SEED'] ?? '1')
-  .option('--if-cached', 'leave out what needs a module or a native add-on that is not built yet')
   .option('--folder <DIR>', 'install the packages here, and keep them')
   .parse()
   .opts<{
@@ -46,7 +44,6 @@ const options = new Command('check-librdkafka')
     seeds: string
     programs: string
     seed: string
-    ifCached?: true
     folder?: string
   }>()
 
@@ -147,8 +144,6 @@ async function agrees(cwd: string): Promise<string> {
 /** npm downloads or compiles the add-on, for which a machine may lack the network or the compiler. */
 async function compareWithNative(cwd: string, release: string, name: string): Promise<void> {
   const loads = (): boolean => spawnSync(process.execPath, ['--require', name, '--eval', ''], { cwd }).status === 0
-  if (!loads() && options.ifCached)
-    return console.log(`skipped       ${release}, native: no add-on is built that Node ${process.version} can load`)
   if (!loads()) npm(cwd, 'rebuild', name)
   await check(`${release}, native`, () => agrees(cwd))
 }
@@ -159,7 +154,6 @@ async function checkRelease(release: string): Promise<void> {
   install(cwd, [release])
   const client = clientAt(join(cwd, 'node_modules', name))!
   if (!existsSync(client.moduleFile)) {
-    if (options.ifCached) return console.log(`skipped       ${release}: its module is not built`)
     install(top, COMPILER_PACKAGES)
     if (!(await check(`${release} compiles`, () => buildModules([client]).then(() => client.moduleVersion)))) return
   }
@@ -188,8 +182,7 @@ async function checkRelease(release: string): Promise<void> {
 
 // Each program waits for records on a thread of its own.
 process.env['UV_THREADPOOL_SIZE'] = '64'
-if (options.ifCached && !existsSync(join(cacheFolder(), 'librdkafka'))) console.log('skipped       no module is built')
-else for (const release of options.only) await checkRelease(release)
+for (const release of options.only) await checkRelease(release)
 if (options.folder === undefined) rmSync(top, { recursive: true, force: true })
 console.log(`${counts.passed} checks passed, ${counts.failed} failed`)
 process.exitCode = counts.failed === 0 ? 0 : 1
