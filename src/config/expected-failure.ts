@@ -23,7 +23,7 @@ export interface ExpectedFailure {
   readonly cause?: string
   /** The call, statement or send that the cause names, such as `GET http://shop/users/*`, unless that is the `sink`. */
   readonly call?: string
-  /** Only without a `cause`: what has happened to the input itself. Absent: anything or nothing. */
+  /** Only without a `cause`: what has happened to the input itself, `redelivery`, `error` or `crash`. Absent: anything or nothing. */
   readonly after?: (typeof DISTURBANCES)[number]
   /**
    * True: the entry accepts no failure that also occurs without faults. False: it accepts it with and without them.

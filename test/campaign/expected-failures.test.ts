@@ -6,7 +6,7 @@ import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import { experimentResultsOf } from '../../src/campaign/subjects/process/run-findings.ts'
 import { SweepTally } from '../../src/campaign/subjects/simulation/sweep-trials.ts'
 import { emptyTotals } from '../../src/campaign/subjects/totals.ts'
-import { unmetLines, whyEntriesHideAll } from '../../src/campaign/summary/expected-lines.ts'
+import { expectedLines, unmetLines, whyEntriesHideAll } from '../../src/campaign/summary/expected-lines.ts'
 import { sweepLines } from '../../src/campaign/summary/sweep-lines.ts'
 import { withoutResult } from '../../src/campaign/subjects/trial-summary.ts'
 import { entryLine, type ExpectedFailure, hasExpired, matches } from '../../src/config/expected-failure.ts'
@@ -189,7 +189,14 @@ it('is unknown if an entry without a cause has accepted each of several trials',
   expect(others.map(tally => tally.exitCode(false))).toEqual([0, 0, 0])
 })
 
-it('applies that rule to the experiments of real processes', () => {
+it('says of an entry without a cause, whenever it is met, that it may accept another bug', () => {
+  const { cause: _, ...withoutCause } = ENTRY
+  const [without, withCause] = [withoutCause, ENTRY].map(entry => expectedLines(tallyOf(entry, 3, 1).result).join())
+  expect(without).toContain('may have accepted another bug')
+  expect(withCause).toMatch(/1 time: SHOP-7$/)
+})
+
+it('is unknown if such an entry has accepted each experiment of real processes', () => {
   const marks = expectedMarks([{ anomaly: 'lost', reason: 'SHOP-7' }], [])
   const workloads = { shop: { ...emptyTotals(), trials: 1, marks: { [Object.keys(marks)[0]!]: 2 } } }
   const valid = { faults: 1, isInjected: true, verdict: 'valid' }

@@ -19,7 +19,8 @@ export const expectedLines = (outcome: Workloads): readonly string[] =>
     times === 0
       ? []
       : `${workload} failed as expected with ${entryName(entry)}, ${count(times, 'time')}` +
-        `${expires === undefined ? '' : `, accepted until ${expires}`}: ${reason}`,
+        `${expires === undefined ? '' : `, accepted until ${expires}`}: ${reason}` +
+        (entry.cause === undefined ? ' (this entry has no cause, so it may have accepted another bug too)' : ''),
   )
 
 export const expiredLines = (outcome: Workloads): readonly string[] =>

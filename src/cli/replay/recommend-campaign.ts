@@ -22,8 +22,8 @@ export function recommendCampaign(
   output: CliOutput,
 ): void {
   if (replayed.verdict !== 'valid' || replayed.failures.length > 0 || replayed.divergence !== undefined) return
-  // The risk is still there, so nothing has been fixed.
-  if (hasRisk(replayed)) return
+  // The risk or the expected failure is still there, so nothing has been fixed.
+  if (hasRisk(replayed) || replayed.result?.expected !== undefined) return
   if (target.kind === 'plan' && (fixes.length > 0 || !mayTestFix(target.reproduction, replayed))) return
   const isolate = target.kind === 'service' && (target.isolate === true || flags.isolate === true)
   const switches = [...(isolate ? ['--isolate'] : []), ...consentWords(flags)]

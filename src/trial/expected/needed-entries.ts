@@ -79,8 +79,9 @@ function whyNotAccepted(result: TrialResult): readonly string[] {
   if (refused.length > 0) return refused
   if (left.length > 0)
     return left.map(anomaly => `no entry can accept ${anomaly} in a trial that was not fully checked`)
+  // The reason itself differs from trial to trial, and would be printed for each.
   const code = result.verdict === 'unknown' ? whyUnknown(result)?.reasonCode : undefined
-  return code === undefined ? [] : [`a trial stays unknown with its entries [${code}]`]
+  return code === undefined ? [] : [`the new entries make one of the failing trials unknown, and not pass [${code}]`]
 }
 
 /** The marks of the entries that these plans need. A mistake in this search must not cost the user the failure. */

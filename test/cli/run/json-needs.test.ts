@@ -25,7 +25,7 @@ function reported(anomaly: string): unknown[] {
   }
   const failure = withoutReport(shrunk as unknown as ShrunkFailure, workload)
   const printed: string[] = []
-  const destination = { output: { data: (text: string) => void printed.push(text) } as CliOutput, path: undefined }
+  const destination = { output: { json: (text: string) => void printed.push(text) } as CliOutput, path: undefined }
   const outcome: CampaignOutcome = {
     totals: emptyTotals(),
     workloads: {},
