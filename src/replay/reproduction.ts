@@ -15,7 +15,7 @@ import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../stored/tokens/token.ts'
 import { isExperimentToken, isLibraryToken, isShortId, isToken } from '../base/names/token-form.ts'
 import { buildId } from '../stored/build-id.ts'
-import { whyOtherRows, withSecretValues } from '../service/hosting/secrets/secret-references.ts'
+import { keepRows, whyOtherRows, withSecretValues } from '../service/hosting/secrets/secret-references.ts'
 import { bindFeeds } from '../trial/input/bind-feeds.ts'
 import { type PlanFile, readPlanFile } from '../stored/plans/plan-file.ts'
 import { type Release, releaseOfBuild } from '../stored/migrations/releases.ts'
@@ -96,11 +96,10 @@ export async function findReproduction(input: string, workloads: readonly Worklo
   const bound = (stored: Plan) => {
     const workload = named(stored)
     const operations = withSecretValues(stored.workload, stored.operations)
-    return {
-      plan: bindFeeds(operations === stored.operations ? stored : { ...stored, operations }, workload),
-      workload,
-      outdated: whyOtherRows(stored.workload, stored.operations),
-    }
+    const plan = bindFeeds(operations === stored.operations ? stored : { ...stored, operations }, workload)
+    const outdated = whyOtherRows(stored.workload, stored.operations)
+    if (outdated !== undefined) keepRows(plan.operations, stored.operations)
+    return { plan, workload, outdated }
   }
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
     const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)

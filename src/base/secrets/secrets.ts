@@ -134,6 +134,10 @@ export function noteCode(code: readonly string[]): void {
 export const isLiteral = (value: string): boolean =>
   [...codeOfDefinitions].some(code => ["'", '"', '`'].some(quote => code.includes(quote + value + quote)))
 
+/** Tells whether a definition names a sink whose address has this text, as in `sinks` or `times`. */
+export const isInNamedSink = (text: string): boolean =>
+  [...codeOfDefinitions].some(code => code.match(/\b[A-Z]+ \w+:\/\/\S+/g)?.some(sink => sink.includes(text)))
+
 /** Names that a plan has, such as those of topics, are no secrets: its token shows them. */
 export function keepVisible(texts: readonly string[]): void {
   for (const text of texts) {

@@ -62,7 +62,7 @@ export function defineCorpus(corpus: Command): void {
 
 async function add(input: string, flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {
   const { reproduction } = await openRun(input, flags, output)
-  const { plan, workload } = reproduction
+  const { plan, workload, outdated } = reproduction
   const name = flags.name ?? `${plan.workload}-${seedInName(plan)}`
   if (!/^[\w.-]+$/.test(name))
     throw new TrialError('usage', `'${name}' cannot be a file name`, 'use letters, digits, dots and dashes')
@@ -73,6 +73,8 @@ async function add(input: string, flags: CorpusFlags, output: CliOutput): Promis
     throw new TrialError('usage', `'${path}' already contains another plan`, 'choose another --name')
   }
   const result = await runAttributed(plan, workload, {})
+  if (outdated !== undefined && result.verdict === 'valid')
+    throw new TrialError('input', outdated.reason, 'add the token of a new trial')
   const note = flags.note ?? old?.note
   writeWhole(
     path,

@@ -18,6 +18,7 @@ import type { ServedSession } from '../../plan/served-session.ts'
 import { buildId } from '../../stored/build-id.ts'
 import { FORMAT_WITH_REFERENCES, FORMAT_WITH_ROWS, type PlanFile } from '../../stored/plans/plan-file.ts'
 import { THIS_PLATFORM } from '../../stored/platform.ts'
+import { storedInputs } from '../../service/hosting/process/secrets/stored-inputs.ts'
 import { referenceFormatOf, withReferences } from '../../service/hosting/secrets/secret-references.ts'
 import { unfiredFaults } from '../../trial/pins/unfired-faults.ts'
 import { SESSION_FILE } from '../../stored/recordings/stored-session.ts'
@@ -75,7 +76,7 @@ export function planFileOf(run: PinnedRun): PlanFile {
 /** The inputs of a served session as a list, for a file that stands alone. */
 function withWholeSession(plan: Plan): Plan {
   const { served } = plan
-  return served === undefined ? plan : { ...plan, served: { ...served, inputs: [...served.inputs] } }
+  return served === undefined ? plan : { ...plan, served: { ...served, inputs: [...storedInputs(served.inputs)] } }
 }
 
 /** In the folder of a run, the session has a file of its own. */
@@ -308,7 +309,7 @@ function expectedOf(run: TracedRun): Partial<PlanFile> {
 }
 
 function* sessionLines({ inputs }: ServedSession): Generator<string> {
-  for (const input of inputs) yield JSON.stringify(input)
+  for (const input of storedInputs(inputs)) yield JSON.stringify(input)
 }
 
 /** Same text as `toJson`, without a limit of length. */

@@ -6,6 +6,7 @@ import { masked } from '../../base/secrets/secrets.ts'
 import { withoutTokens } from '../../base/secrets/url-tokens.ts'
 import { hostOf, parseSink, type SinkName, sinkName } from '../../base/names/sink-name.ts'
 import { isStreamsTopic } from '../../base/names/streams-topics.ts'
+import { maskedHost, revealedHost } from '../hosting/secrets/host-masks.ts'
 import type { SinkDefinition } from './sink-definition.ts'
 import type { ResolvedService } from './resolved-service.ts'
 import { expectsFailures } from '../../config/expected-failure.ts'
@@ -101,17 +102,19 @@ const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
 const HOST_SEGMENT = 2
 
 /**
- * The name by which a definition can refer to a sink. A mask would match nothing there, so a call has `*` for each
- * segment that is secret, or that may be a token in another run.
+ * The name by which a definition can refer to a sink. A call has `*` for each segment of its path that is secret, or
+ * that may be a token in another run. A secret host has a mask instead, because `*` would match every host.
  */
 export function sinkPattern(sink: string): string {
   if (parseSink(sink).kind !== 'call') return sink
   const segments = withoutTokens(sink)
     .split('/')
-    .map((segment, at) => (at >= HOST_SEGMENT && masked(segment) !== segment ? '*' : segment))
+    .map((segment, at) =>
+      at === HOST_SEGMENT ? maskedHost(segment) : at > HOST_SEGMENT && masked(segment) !== segment ? '*' : segment,
+    )
   const isShown = (): boolean => masked(segments.join('/')) === segments.join('/')
   // Plain words may be secret together, as the path of `WEBHOOK_URL` is.
-  for (let at = segments.length - 1; at >= HOST_SEGMENT && !isShown(); at--) segments[at] = '*'
+  for (let at = segments.length - 1; at > HOST_SEGMENT && !isShown(); at--) segments[at] = '*'
   return segments.join('/')
 }
 
@@ -122,7 +125,11 @@ export const isWithin = (column: string, parent: string): boolean =>
 export function matchesEndpoint(pattern: string, endpoint: string): boolean {
   const wanted = pattern.split('/')
   const given = endpoint.split('/')
-  return wanted.length === given.length && wanted.every((segment, at) => segment === '*' || segment === given[at])
+  const matches = (segment: string, at: number): boolean =>
+    segment === '*' ||
+    segment === given[at] ||
+    (at === HOST_SEGMENT && revealedHost(segment) === revealedHost(given[at]!))
+  return wanted.length === given.length && wanted.every(matches)
 }
 
 /** Whether an entry of `sinks` names this sink. It may leave out the schema of a table, and its SQLite file. */

@@ -101,6 +101,8 @@ export interface HttpRequest {
   readonly bytes?: Uint8Array
   /** If secrets are masked in this request, this is the unmasked request. It must reach no output. */
   readonly original?: HttpRequest
+  /** It is from a recording that lists the tokens in its URLs, so the other generated parts are ids. */
+  readonly hasListedTokens?: true
 }
 
 /** An HTTP request to an external host, which is a host that no program of the trial serves. */

@@ -71,6 +71,7 @@ export class TrialFeeds {
     this.origins = stepOrigins(definition, plan)
     const sent = plan.flatMap(({ f, id }) => (f === 'send' || f === 'request' ? [FIRST_ID + id] : []))
     this.ids = new Set([...sent, ...(this.seeds?.decoys ?? [])])
+    for (const id of this.ids) ids.addSent(id)
     this.input = storedPartsIn(plan)
     const aged = hasOldDates(definition) ? plan.filter(operation => operation.f === 'send') : []
     const agesMs = new Map(aged.map(({ id, ageMs }) => [id, ageMs]))
@@ -186,6 +187,7 @@ export class TrialFeeds {
 function notingIds(payload: PayloadOf, ids: RunIds): PayloadOf {
   const noting: PayloadOf = (...record) => {
     const value = payload(...record)
+    ids.addSent(FIRST_ID + record[0])
     ids.add(value)
     return value
   }

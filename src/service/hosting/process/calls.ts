@@ -184,6 +184,7 @@ export class Calls {
       url: call.url,
       headers: call.headers,
       bytes: call.bytes.toString('base64'),
+      hasListedTokens: true,
       ...(answer && { status: answer.status ?? 200 }),
     })
     const simulated = await responded

@@ -187,14 +187,14 @@ export class CommandProcess implements ServiceProcess {
     return { push, close: () => connection.close() }
   }
 
-  private call({ id, method, url, headers, bytes: encoded, status }: EventOf<'call'>): void {
+  private call({ id, method, url, headers, bytes: encoded, status, hasListedTokens }: EventOf<'call'>): void {
     const { surroundings, real } = this
     const { env } = surroundings
     const bytes = Buffer.from(encoded, 'base64')
     const recorded = { method, url, headers, bytes, body: bytes.toString() }
     const request = status === undefined ? recorded : { ...recorded, original: originalCall(recorded, this.masks) }
     if (status !== undefined && isFromStoredRecording(recorded)) this.runState.hasStoredCalls = true
-    const fate = surroundings.calls?.(request)
+    const fate = surroundings.calls?.({ ...request, ...(hasListedTokens && { hasListedTokens }) })
     const error = fate?.error
     if (fate?.response !== undefined) return real?.respond(id, { ...refusalResponse(fate.response), isRefused: true })
     if (error === 'reset-before') return real?.end(id)

@@ -21,6 +21,8 @@ export type ProcessEvent =
       readonly bytes: string
       /** The status of the response. It is absent for the schema registry and in format 1: the simulation decides. */
       readonly status?: number
+      /** The `credentials` of the recording have the tokens in its URL. Earlier releases did not list those. */
+      readonly hasListedTokens?: true
     }
   /** The process's HTTP server now accepts connections. The requests of the trial to it have negative ids. */
   | { readonly kind: 'listens'; readonly port: number }
@@ -32,6 +34,8 @@ export type RecordedEvent = ProcessEvent & {
   readonly incarnation: number
   /** The credentials of the run that the recording holds unmasked, so that a replay can mask them. */
   readonly credentials?: readonly Credential[]
+  /** Those of them that a stored recording masks. Only a recording that has never been stored has this field. */
+  readonly urlTokens?: readonly string[]
 }
 
 /** The real process behind a simulated one. Its methods are called from events of the simulation. */

@@ -6,25 +6,20 @@ export type NamedValue = readonly [name: string, value: string, row?: SecretRow 
 
 type Fields = ReturnType<SecretRow['fields']>
 
-/** The fields of an item of a list. Items of a list within it are rows of their own, unless they are plain values. */
+/** The values of a node, at any depth. */
 function fieldsOf({ text, items = [], fields }: YamlNode, path: readonly string[]): Fields {
   if (text !== undefined) return [[path, text]]
   if (fields !== undefined) return [...fields].flatMap(([key, node]) => fieldsOf(node, [...path, key]))
-  return items.flatMap(item => (item.text === undefined ? [] : fieldsOf(item, path)))
+  return items.flatMap(item => fieldsOf(item, path))
 }
-
-/** Outside of lists, the row of a value is the plain values of its own map. */
-const rowOfMap = (fields: ReadonlyMap<string, YamlNode>, path: readonly string[]): SecretRow => ({
-  isListed: false,
-  fields: () => [...fields].flatMap(([key, node]) => (node.text === undefined ? [] : fieldsOf(node, [...path, key]))),
-})
 
 /** Each value is named after its nearest key. Replay tokens contain these names. */
 export function valuesBelow(node: YamlNode, path: readonly string[] = [], row?: SecretRow): readonly NamedValue[] {
   const { text, items = [], fields } = node
   if (text !== undefined) return [[path.at(-1) ?? 'value', text, row]]
   if (fields !== undefined) {
-    const own = row?.isListed ? row : rowOfMap(fields, path)
+    // Outside of lists, the row of a value is its own map.
+    const own = row?.isListed ? row : { isListed: false, fields: () => fieldsOf(node, path) }
     return [...fields].flatMap(([key, inner]) => valuesBelow(inner, [...path, key], own))
   }
   const around = (): Fields => (row?.isListed ? row.fields() : [])

@@ -1,7 +1,6 @@
 /** Finds the credentials in HTTP messages: those that a request presents, and those that a response issues. */
 import { unescape } from 'node:querystring'
 import { IDEMPOTENCY_HEADER } from '../../../base/names/idempotency-header.ts'
-import { RECORD_ID } from '../../../base/names/record-ids.ts'
 import {
   declaredCredentialsIn,
   distinctiveCredentialsIn,
@@ -10,12 +9,15 @@ import {
 } from '../../../base/secrets/credentials.ts'
 import { isHarmless, isSecretName } from '../../../base/secrets/env-file.ts'
 import { AUTHORIZATION } from '../../../base/secrets/secret-forms.ts'
-import { mayBeToken } from '../../../base/secrets/url-tokens.ts'
+import { isGeneratedToken, mayBeToken } from '../../../base/secrets/url-tokens.ts'
 import { jsonIn } from '../../definition/feeds/responses.ts'
 import type { HttpRequest } from '../runtime.ts'
 import { MASK } from './masks.ts'
 
 export type Credential = readonly [name: string, value: string]
+
+/** Tells whether a text has the id of a record or a request. */
+type HasId = (text: string) => boolean
 
 export interface Message {
   readonly headers?: HttpRequest['headers']
@@ -60,31 +62,28 @@ function inHeaders({ headers = {} }: Message): readonly Credential[] {
   )
 }
 
-/** A value with the id of a record is data that the verdict follows, whatever its name. */
-const isNoData = ([, value]: Credential): boolean => !RECORD_ID.test(value)
-
 /** The calls of a recording are masked already. */
 const isNoMask = ([, value]: Credential): boolean => !MASK.test(value)
 
 export const textOf = (body: Message['body'] = ''): string =>
   typeof body === 'string' ? body : Buffer.from(body).toString()
 
-const isForRecord = ({ url, body }: HttpRequest): boolean => RECORD_ID.test(`${url} ${body}`)
+const isForRecord = ({ url, body }: HttpRequest, hasId: HasId): boolean => hasId(`${url} ${body}`)
 
 /** A call that belongs to no record may be a login, unless it only reads something else than a credential. */
-export const mayLogIn = (call: HttpRequest): boolean =>
-  !isForRecord(call) && (call.method !== 'GET' || isSecretName(lastSegment(call)))
+export const mayLogIn = (call: HttpRequest, hasId: HasId): boolean =>
+  !isForRecord(call, hasId) && (call.method !== 'GET' || isSecretName(lastSegment(call)))
 
 const lastSegment = ({ url }: HttpRequest): string => url.split('?')[0]!.split('/').at(-1)!
 
-export function presentedIn(call: HttpRequest): readonly Credential[] {
+export function presentedIn(call: HttpRequest, hasId: HasId): readonly Credential[] {
   const { url, body } = call
-  const isData = isForRecord(call)
+  const isData = isForRecord(call, hasId)
   // In the body of a record, a field such as `objectKey` identifies something.
   const ofBody = fieldsIn(body).filter(([name]) => !isData || !mayIdentify(name))
   const login = /^\w+:\/\/[^/:@]*:([^/]+)@/.exec(url)?.[1]
   const fields = [...fieldsIn(url), ...ofBody, ...(login === undefined ? [] : [['password', unescape(login)] as const])]
-  return [...inHeaders(call), ...fields.flatMap(declared)].filter(isNoData).filter(isNoMask)
+  return [...inHeaders(call), ...fields.flatMap(declared)].filter(isNoMask)
 }
 
 /** A segment of a path has no name of its own. */
@@ -95,20 +94,24 @@ export function possibleTokensIn(url: string): readonly Credential[] {
   const [, path = '', query = ''] = /^(?:\w+:\/\/[^/?]*)?([^?]*)(.*)$/s.exec(url)!
   const segments = path.split('/').map((segment): Credential => [IN_PATH, unescape(segment)])
   const parameters = fieldsIn(query).filter(([name]) => !IDEMPOTENCY_HEADER.test(name.toLowerCase()))
-  return [...segments, ...parameters]
-    .filter(([name, value]) => mayBeToken(value) && !isHarmless(name, value))
-    .filter(isNoData)
-    .filter(isNoMask)
+  // A query has all kinds of data, and a long number in a path is no setting such as a port.
+  return [
+    ...segments.filter(([, value]) => mayBeToken(value)),
+    ...parameters.filter(([name, value]) => isGeneratedToken(value) && !isHarmless(name, value)),
+  ].filter(isNoMask)
 }
 
 /** The credentials that the names of their fields or headers reveal. */
 export const declaredIn = (response: Message): readonly Credential[] =>
-  [...inHeaders(response), ...fieldsIn(textOf(response.body)).flatMap(declared)].filter(isNoData).filter(isNoMask)
+  [...inHeaders(response), ...fieldsIn(textOf(response.body)).flatMap(declared)].filter(isNoMask)
 
 /** A login may give its token any name, or none, so all that looks generated in its response counts. */
-export function issuedBy(call: HttpRequest, response: Message): readonly Credential[] {
+export function issuedBy(call: HttpRequest, response: Message, hasId: HasId): readonly Credential[] {
   const isNew = ([, value]: Credential): boolean => !call.url.includes(value) && !call.body.includes(value)
-  if (!mayLogIn(call)) return declaredIn(response).filter(isNew)
+  if (!mayLogIn(call, hasId))
+    return declaredIn(response)
+      .filter(isNew)
+      .filter(([, value]) => !hasId(value))
   const text = textOf(response.body)
   const whole = /^"?([^\s"{<[]+)"?\s*$/.exec(text)?.[1]
   const fields = [...fieldsIn(text), ...(whole === undefined ? [] : [[lastSegment(call) || 'token', whole] as const])]

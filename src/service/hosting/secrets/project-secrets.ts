@@ -5,6 +5,7 @@
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { codeOfDefinition } from '../../../../workloads/user/definition-code.ts'
 import { bytesOf } from '../../../../workloads/user/input/stored-data.ts'
+import { RECORD_ID } from '../../../base/names/record-ids.ts'
 import { credentialsIn, declaredCredentialsIn } from '../../../base/secrets/credentials.ts'
 import { isSecretName } from '../../../base/secrets/env-file.ts'
 import { secretsFromEnvironment, secretsOfOptions, stringsIn } from '../../../base/secrets/environment.ts'
@@ -59,7 +60,7 @@ const environmentOf = (definition: ServiceDefinition): OfEnvironment =>
  */
 export function withEnvironment<T extends ServiceDefinition>(definition: T, options: object, file?: string): T {
   const code = codeOfDefinition(file)
-  noteCode(code)
+  noteCode([...code, ...Object.keys(definition.sinks ?? {})])
   const inherited = { ...inheritedVariables(process.env), JAVA_TOOL_OPTIONS: process.env['JAVA_TOOL_OPTIONS'] }
   const ofOptions = definition.command === undefined ? [] : secretsOfOptions(inherited)
   return { ...definition, [ENVIRONMENT]: { code, secrets: [...secretsFromEnvironment(options, code), ...ofOptions] } }
@@ -117,6 +118,8 @@ function findSecrets(definition: ServiceDefinition, folder: string): ProjectSecr
   const ofSamples = inputs.flatMap(secretsOfSamples)
   const ofResponses = Object.values(definition.responses ?? {})
     .flatMap(body => (typeof body === 'function' || body === undefined ? [] : declaredIn({ body: bytesOf(body) })))
+    // No run has sent its ids yet. Each run finds the credentials that only seem to have one.
+    .filter(([, value]) => !RECORD_ID.test(value))
     .map(([name, value]): KnownSecret => ({ name, value, source: own }))
   const { secrets: ofEnvironment, code } = environmentOf(definition)
   declareHarmless(definition.harmless ?? [], folder)

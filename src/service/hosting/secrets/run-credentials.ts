@@ -3,7 +3,8 @@
  * injection points are masked only by the credentials of their own run, because those of the thread depend on its
  * earlier trials.
  */
-import { addCredential } from '../../../base/secrets/secrets.ts'
+import { addCredential, isDeclaredHarmless } from '../../../base/secrets/secrets.ts'
+import { withoutIds } from '../../side-effects.ts'
 import { Masks } from './masks.ts'
 import type { HttpRequest } from '../runtime.ts'
 import {
@@ -55,27 +56,37 @@ export class RunCredentials {
   /** The service makes a call. */
   calls(call: HttpRequest): void {
     this.presents(call)
-    const tokens = possibleTokensIn(call.url).filter(([, value]) => !this.names.has(value) && !this.ids.has(value))
+    // A recording lacks the responses that tell ids from tokens, so its own list is more exact, if it has one.
+    if (call.hasListedTokens) return
+    const tokens = this.withoutData(possibleTokensIn(call.url)).filter(
+      ([, value]) => !this.names.has(value) && !this.ids.has(value),
+    )
     for (const [, value] of tokens) this.guessed.add(value)
     this.add(tokens)
   }
 
   /** Like `calls`, but only names and positions show credentials, and not the look of a part of the URL. */
   presents(call: HttpRequest): void {
-    this.add(presentedIn(call))
+    this.add(this.withoutData(presentedIn(call, this.ids.hasSentIn)))
+  }
+
+  /** A value with the id of a record is data that the verdict follows, whatever its name. */
+  private withoutData(credentials: readonly Credential[]): readonly Credential[] {
+    return credentials.filter(([, value]) => !this.ids.hasSentIn(value))
   }
 
   /** The service gets the response to its call. */
   gets(call: HttpRequest, response: Message): void {
-    const issued = issuedBy(call, response)
-    if (mayLogIn(call)) this.withoutMask.push(...issued.filter(([, value]) => !this.names.has(value)))
+    const issued = issuedBy(call, response, this.ids.hasSentIn)
+    if (mayLogIn(call, this.ids.hasSentIn))
+      this.withoutMask.push(...issued.filter(([, value]) => !this.names.has(value)))
     this.add(issued)
     this.noteIdsOf(response)
   }
 
   /** The service responds to a request. */
   responds(response: Message): void {
-    this.add(declaredIn(response))
+    this.add(this.withoutData(declaredIn(response)))
     this.noteIdsOf(response)
   }
 
@@ -96,10 +107,19 @@ export class RunCredentials {
     )
   }
 
+  get all(): readonly Credential[] {
+    return [...this.names].map(([value, name]) => [name, value])
+  }
+
+  /** Tells whether only its look in a URL shows that this is a credential, and the user has not denied it. */
+  isGuessed(value: string): boolean {
+    return this.guessed.has(value) && !isDeclaredHarmless({ name: this.names.get(value)!, value, source: 'traffic' })
+  }
+
   /** The credentials of this run that stand in these texts, in any spelling that a report would mask. */
   heldBy(texts: Iterable<Buffer>): readonly Credential[] {
     if (this.names.size === 0) return []
-    const all = [...this.names].map(([value, name]): Credential => [name, value])
+    const { all } = this
     const masks = new Masks(all.map(([, value], index) => [String(index), value]))
     const held = new Set<string>()
     for (const text of texts) masks.hide(text.toString('latin1'), (secret, index) => (held.add(index), secret))
@@ -111,7 +131,9 @@ export class RunCredentials {
       if (this.names.has(value)) continue
       this.names.set(value, name)
       this.counts.set(name, (this.counts.get(name) ?? 0) + 1)
-      addCredential(name, value, this.counts.get(name)!, this.isKept)
+      // The name of a sink has `{id}` for all digits that look like an id.
+      for (const form of new Set([value, withoutIds(value)]))
+        addCredential(name, form, this.counts.get(name)!, this.isKept)
     }
   }
 }

@@ -23,7 +23,7 @@ import { addSecretsOfEnvFile } from '../env-files.ts'
 import { repositoryOf } from '../project-files.ts'
 import { noteFileRead } from './file-settings.ts'
 import { withInputTexts } from './input-texts.ts'
-import { isSameRow, rowDigestOf } from './row-digest.ts'
+import { haveOtherFields, isSameRow, leavesOutOthers, rowDigestOf } from './row-digest.ts'
 
 const REFERENCES = /\{\{secret:(source=[^{}]*)\}\}/g
 const FILE = 'file:'
@@ -56,17 +56,45 @@ const secretsNamed = (name: string, source: string): readonly KnownSecret[] =>
 const isPublic = ({ name, value }: KnownSecret, part: string): boolean =>
   isOrdinaryPathOf(value, part) && !isSecretName(name)
 
-function referenceTo(secret: KnownSecret, workload: string, part: number, encoding: string): string {
+/** The secrets of this name and source whose rows have this digest. */
+const withDigest = ({ name, source }: KnownSecret, digest: string): readonly KnownSecret[] =>
+  secretsNamed(name, source).filter(({ row }) => isSameRow(row, digest))
+
+/** `rows` counts the rows that have the digest, if there are several. */
+function describeRow(secret: KnownSecret): Pick<Reference, 'row' | 'rows'> {
+  const { name, source, row } = secret
+  if (row === undefined || (!row.isListed && secretsNamed(name, source).length === 1)) return {}
+  const digest = rowDigestOf(row)
+  const { length } = withDigest(secret, digest)
+  return { row: digest, ...(length > 1 && { rows: String(length) }) }
+}
+
+/** The references from which the operations of a replay have their values. */
+const readReferences = new WeakMap<object, readonly Reference[]>()
+
+/** Makes `withReferences` describe the rows of these operations as `stored` does, so that no copy is less outdated. */
+export const keepRows = (operations: object, stored: unknown): void =>
+  void readReferences.set(operations, referencesIn(stored))
+
+function referenceTo(
+  secret: KnownSecret,
+  workload: string,
+  part: number,
+  encoding: string,
+  earlier: readonly Reference[] = [],
+): string {
   const alike = secretsNamed(secret.name, secret.source)
   const number = alike.indexOf(secret) + 1
-  const { row } = secret
+  const kept = earlier.find(one => one.row !== undefined && secretOf(workload, one)?.value === secret.value)
+  const { row, rows } = kept ?? describeRow(secret)
   const fields = new URLSearchParams({
     source: sourceFrom(workload, secret),
     name: secret.name,
     ...(number > 1 && { number: String(number) }),
     ...(part > 0 && { part: String(part) }),
     ...(encoding !== 'plain' && { encoding }),
-    ...(row !== undefined && (row.isListed || alike.length > 1) && { row: rowDigestOf(row) }),
+    ...(row !== undefined && { row }),
+    ...(rows !== undefined && { rows }),
   })
   return `{{secret:${String(fields)}}}`
 }
@@ -79,6 +107,7 @@ export function withReferences<T>(workload: string, operations: T): T {
   const texts = new Set<string>()
   withInputTexts(operations, text => (texts.add(text), text))
   const all = [...texts].join('\n')
+  const earlier = readReferences.get(operations as object)
   const found = new Map<string, { readonly reference: string; readonly pattern: string }>()
   for (const secret of secrets)
     for (const [index, part] of secretPartsOf(secret.value).entries())
@@ -86,7 +115,7 @@ export function withReferences<T>(workload: string, operations: T): T {
         const text = encode(part)
         if (found.has(text) || !all.includes(text)) continue
         const pattern = isRandom(part) ? literalPattern(text) : wordPattern(text)
-        found.set(text, { reference: referenceTo(secret, workload, index, encoding), pattern })
+        found.set(text, { reference: referenceTo(secret, workload, index, encoding, earlier), pattern })
       }
   if (found.size === 0) return operations
   const longestFirst = [...found].sort(([a], [b]) => b.length - a.length)
@@ -111,7 +140,7 @@ export const withSecretValues = <T>(workload: string, operations: T): T =>
     text.replace(REFERENCES, (_, fields: string) => valueOf(workload, referenceIn(fields))),
   )
 
-type Reference = Readonly<Partial<Record<'source' | 'name' | 'number' | 'part' | 'encoding' | 'row', string>>>
+type Reference = Readonly<Partial<Record<'source' | 'name' | 'number' | 'part' | 'encoding' | 'row' | 'rows', string>>>
 
 const referenceIn = (fields: string): Reference => Object.fromEntries(new URLSearchParams(fields))
 
@@ -131,15 +160,30 @@ export function referenceFormatOf(operations: unknown): ReferenceFormat {
 
 /** A replay of these stored operations must not pass if it has sent the value of another row than the failure did. */
 export function whyOtherRows(workload: string, operations: unknown): UnknownReason | undefined {
-  const changed = referencesIn(operations).filter(
-    one => one.row !== undefined && !isSameRow(secretOf(workload, one)?.row, one.row),
+  const described = referencesIn(operations).filter(({ row }) => row !== undefined)
+  const why = (references: readonly Reference[], consequence: string): UnknownReason | undefined => {
+    const places = [...new Set(references.map(({ name, source }) => `${name} in ${fileOf(source)}`))]
+    if (places.length === 0) return undefined
+    return coded('outdated-input', `the input names ${listed(places)} by position, and ${consequence}`)
+  }
+  return (
+    why(
+      described.filter(one => !isSameRow(secretOf(workload, one)?.row, one.row!)),
+      'that row has changed, so it may not reach the bug',
+    ) ??
+    why(
+      described.filter(one => mayBeOtherRow(secretOf(workload, one)!, one)),
+      'only fields that may be secret tell that row from another, so it may not reach the bug. ' +
+        'If the file has no secrets, list it in `harmless`, and run new trials',
+    )
   )
-  if (changed.length === 0) return undefined
-  const places = new Set(changed.map(({ name, source }) => `${name} in ${fileOf(source)}`))
-  return coded(
-    'outdated-input',
-    `the input names ${listed([...places])} by position, and that row has changed, so it may not reach the bug`,
-  )
+}
+
+/** The digest is the same, but a row that differs in what it leaves out may have taken the position. */
+function mayBeOtherRow(secret: KnownSecret, { row, rows = '1' }: Reference): boolean {
+  const alike = withDigest(secret, row!)
+  const hasLostRow = alike.length < Number(rows)
+  return (hasLostRow && leavesOutOthers(secret, row!)) || alike.some(other => haveOtherFields(secret, other))
 }
 
 const fileOf = (source = ''): string | undefined => (source.startsWith(FILE) ? source.slice(FILE.length) : undefined)

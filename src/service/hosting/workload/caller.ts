@@ -67,6 +67,7 @@ export class Caller {
     const aimed = instance === undefined ? undefined : listeners.toSorted(byHost)[instance % listeners.length]
     const to = call === undefined ? (aimed ?? balancer.next(service, route, port)) : call.choose(listeners)
     const id = FIRST_ID + operation.id
+    runState.runIds.addSent(id)
     const invoked = recorder.invoke('request', [route, id], call?.extra(to?.env.node ?? null))
     if (to === undefined) {
       invoked.fail(NO_LISTENER)

@@ -69,10 +69,6 @@ function effectOf(request: HttpRequest, sinks: Sinks): 'write' | 'bookkeeping' |
   return entry === undefined || entry === hostOf(sink) ? 'read' : role === 'bookkeeping' ? role : 'write'
 }
 
-/** A recording lacks the responses that tell the ids in URLs from tokens, so it lists the tokens that its run found. */
-const noteCredentials = (request: HttpRequest, secrets: RunCredentials, { command }: ResolvedService): void =>
-  command === undefined ? secrets.calls(request) : secrets.presents(request)
-
 /** @param line returns the current line of the user's code */
 export function followCalls(
   context: Context & Pick<HostContext, 'facts'>,
@@ -109,7 +105,7 @@ export function followCalls(
       lines.set(key, { line: pending === 0 || isDeepStrictEqual(other, own) ? own : common, pending: pending + 1 })
     },
     calls(request) {
-      noteCredentials(request, secrets, definition)
+      secrets.calls(request)
       if (isTelemetry(request)) return undefined
       points?.call('before', request, isWrite(request))
       const fate = fateOf(context, request, note)

@@ -11,6 +11,7 @@ import {
 import { maskedCall } from '../../../../src/service/hosting/process/secrets/masked-call.ts'
 import { Masks } from '../../../../src/service/hosting/secrets/masks.ts'
 import { RunCredentials } from '../../../../src/service/hosting/secrets/run-credentials.ts'
+import { RunIds } from '../../../../src/service/hosting/secrets/run-ids.ts'
 
 afterEach(forgetSecrets)
 
@@ -51,7 +52,9 @@ it('leaves the ids and keys in the calls of records, and in their responses', ()
   const body = '{"id":1000001,"objectKey":"bills/7f3a9c2e","token":"card-1000001"}'
   const call = callOf('/orders?idempotencyKey=9d1b7e4a2c', body, { 'idempotency-key': '5e8c1a7b3f' })
   const response = { body: '{"paymentId":"3fa85f64-5717-4562-b3fc-2c963f66afa6","objectKey":"bills/7f3a9c2e"}' }
-  const run = new RunCredentials()
+  const ids = new RunIds()
+  ids.addSent(1000001)
+  const run = new RunCredentials(true, ids)
   run.calls(call)
   run.gets(call, response)
   expect(masked([call, response])).toEqual([call, response])

@@ -11,6 +11,8 @@ import {
 } from '../../../../src/base/secrets/secrets.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
+import { findReproduction } from '../../../../src/replay/reproduction.ts'
+import { planFileOf } from '../../../../src/replay/run-store/write-artifacts.ts'
 import { noteFileRead } from '../../../../src/service/hosting/secrets/file-settings.ts'
 import {
   noteFolderOf,
@@ -21,6 +23,7 @@ import {
 } from '../../../../src/service/hosting/secrets/secret-references.ts'
 import { decodeToken } from '../../../../src/stored/tokens/decode-token.ts'
 import { resolveToken, tokenOf } from '../../../../src/trial/input/resolve-token.ts'
+import type { TrialResult } from '../../../../src/trial/trial-result.ts'
 import { WORKLOADS } from '../../../../workloads/index.ts'
 import { loadData, storeData } from '../../../../workloads/user/input/stored-data.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
@@ -226,4 +229,66 @@ it('only a token that describes a row has the format t7, and a reference of t6 s
     expect([token.slice(0, 2), withSecretValues('shop', stored)]).toEqual([format, operationsWith(YEN.id)])
     expect(whyOtherRows('shop', stored)).toBeUndefined()
   }
+})
+
+const [A, B] = IDS as [string, string]
+const listOf = (...rows: readonly object[]): unknown => rows
+const mapOf = (...rows: readonly object[]): unknown =>
+  Object.fromEntries(rows.map(row => [Reflect.get(row, 'id'), row]))
+
+it.each([
+  ['a list', listOf, { items: [{ qty: 0 }] }, { items: [{ qty: 5 }] }],
+  ['a map', mapOf, { limits: { max: 0 } }, { limits: { max: 9 } }],
+])('%s within a row tells it from the others', (_, fileOf, ofFirst, ofSecond) => {
+  const rows = [
+    { id: A, ...ofFirst },
+    { id: B, ...ofSecond },
+  ]
+  fixture('accounts.json', fileOf(...rows))
+  const stored = withReferences('shop', operationsWith(A))
+  expect(whyOtherRows('shop', stored)).toBeUndefined()
+  fixture('accounts.json', fileOf(...rows.toReversed()))
+  expect(whyOtherRows('shop', stored)?.reason).toContain('that row has changed')
+})
+
+it.each([
+  ['sku', 'SKU10001', 'SKU10002'],
+  ['key', 'gold', 'free'],
+])('a replay cannot pass if only %s, which may be secret, tells the rows apart', (field, first, second) => {
+  const rows = [
+    { id: A, [field]: first },
+    { id: B, [field]: second },
+  ]
+  fixture('accounts.json', rows)
+  const stored = withReferences('shop', operationsWith(A))
+  for (const after of [rows, rows.toReversed(), rows.slice(1)]) {
+    fixture('accounts.json', after)
+    expect(whyOtherRows('shop', stored)?.reason).toMatch(/accounts\.json.*`harmless`/)
+  }
+})
+
+it.each([[[A, B]], [[{ ids: [A, B] }]], [[A, B].map(id => ({ id, url: `/accounts/${id}`, pin: '4711' }))]])(
+  'a replay can pass if the rows of %j differ in nothing else',
+  rows => {
+    fixture('accounts.json', rows)
+    expect(whyOtherRows('shop', withReferences('shop', operationsWith(A)))).toBeUndefined()
+  },
+)
+
+it('the plan file and the token that are written of an outdated token are outdated too', async () => {
+  const digests = { events: '0'.repeat(16), history: '0'.repeat(16), eventCount: 1 }
+  const shop = { ...WORKLOADS.find(({ name }) => name === PLAN.workload)!, name: 'shop' }
+  const file = join(emptyFolder(), 'old.trial.json')
+  fixture('accounts.json', [EURO, YEN])
+  const operations = PLAN.operations.slice(0, 1).map(one => ({ ...one, key: B }))
+  const result = { digests, checkpoints: [], faults: [] } as unknown as TrialResult
+  writeFileSync(
+    file,
+    JSON.stringify(planFileOf({ plan: { ...PLAN, workload: 'shop', faults: [], operations }, result })),
+  )
+  fixture('accounts.json', [YEN, EURO])
+  const { plan, outdated } = await findReproduction(file, [shop])
+  expect(outdated?.reasonCode).toBe('outdated-input')
+  for (const written of [planFileOf({ plan, result }), decodeToken(tokenOf(plan, digests, undefined)!)])
+    expect(whyOtherRows('shop', written.plan.operations)).toEqual(outdated)
 })

@@ -2,14 +2,22 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { afterAll, afterEach, expect, it } from 'vitest'
-import { addSecret, forgetSecrets, masked } from '../../../../src/base/secrets/secrets.ts'
+import { addSecret, forgetSecrets, masked, noteCode } from '../../../../src/base/secrets/secrets.ts'
+import type { Plan } from '../../../../src/plan/plan.ts'
+import type { SessionInput } from '../../../../src/plan/served-session.ts'
+import { storedInputs } from '../../../../src/service/hosting/process/secrets/stored-inputs.ts'
+import { RUNNER_HOST } from '../../../../src/service/hosting/workload/experiment-state.ts'
+import { noteHeldCredentials } from '../../../../src/trial/process/held-credentials.ts'
+import { secretsInData } from '../../../../src/trial/process/recording-warnings.ts'
+import { resolveService } from '../../../../src/service/definition/resolve-service.ts'
 import { Sinks } from '../../../../src/service/definition/sinks.ts'
 import { RunCredentials } from '../../../../src/service/hosting/secrets/run-credentials.ts'
 import { RunIds } from '../../../../src/service/hosting/secrets/run-ids.ts'
+import { sideEffectOfCall } from '../../../../src/service/side-effects.ts'
 import { withMaskedNames } from '../../../../src/stored/migrations/point-names.ts'
 import { Masks } from '../../../../src/service/hosting/secrets/masks.ts'
 import { stableMessage, stableName } from '../../../../src/trial/expected/stable-names.ts'
-import { filesIn, removeFolders, trial } from '../../../cli/run-cli.ts'
+import { emptyFolder, filesIn, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { GUARD } from '../../../long.ts'
 import { dummiesIn, project } from './dummies.ts'
 
@@ -27,10 +35,25 @@ it.each([
   ['/hooks/dummyhooking4example7token', '/hooks/[path]'],
   [`/ping/${UUID}`, '/ping/[path]'],
   [`/invoke?version=2&sig=${TOKEN}`, '/invoke?version=2&sig=[sig]'],
+  ['/hooks/catch/18273645/3bq7xk2/', '/hooks/catch/18273645/[path]/'],
+  ['/hook/839201748392017483920174', '/hook/[path]'],
+  ['/hook/XKQZMWHTRB', '/hook/[path]'],
+  ['/hook/xkQzmWht', '/hook/[path]'],
+  ['/hook/4839-2017-4839', '/hook/[path]'],
+  ['/hook/b825dc5c2be56ae264a1192551d8765d', '/hook/[path]'],
+  ['/oauth2/v1.2.3/getById/user-42/2027-01-10/index.html', undefined],
   ['/v1alpha1/shipping-confirmations/createShippingConfirmation/20270110/order1000001', undefined],
 ])('a call of %s is shown as %s', (path, shown = path) => {
-  new RunCredentials().calls(callOf(path))
+  const ids = new RunIds()
+  ids.addSent(1000001)
+  new RunCredentials(true, ids).calls(callOf(path))
   expect(masked(HOST + path)).toBe(HOST + shown)
+})
+
+it('digits that look like the id of a record keep no token open, in a header or in the name of a sink', () => {
+  const call = { ...callOf('/hook/b825dc5c2be56ae264a1192551d8765d'), headers: { 'x-api-key': 'k7Qa1192551dZ' } }
+  new RunCredentials().calls(call)
+  expect(masked([sideEffectOfCall(call).sink, 'k7Qa1192551dZ'])).toEqual([`POST ${HOST}/hook/[path]`, '[x-api-key]'])
 })
 
 it('an id of the input or of a response is no credential, unless it is a secret already', () => {
@@ -45,6 +68,19 @@ it('an id of the input or of a response is no credential, unless it is a secret 
   expect(masked(path + TOKEN)).toBe(`${path}[path]`)
 })
 
+it('an id of the input stays one between the words that a service adds', () => {
+  const ids = new RunIds()
+  ids.add('{"customer":"4711-0815"}')
+  new RunCredentials(true, ids).calls(callOf('/user-4711-0815.json'))
+  expect(masked('/user-4711-0815.json')).toBe('/user-4711-0815.json')
+})
+
+it('a replay finds the tokens of a recording in its calls, unless the recording lists them', () => {
+  new RunCredentials().calls({ ...callOf(`/accounts/${UUID}`), hasListedTokens: true })
+  new RunCredentials().calls(callOf(`/hook/${TOKEN}`))
+  expect(masked([UUID, TOKEN])).toEqual([UUID, '[path]'])
+})
+
 it('the result files of a command keep what may be an id, because they are still to be checked', () => {
   const run = new RunCredentials()
   run.calls(callOf(`/objects/${UUID}`))
@@ -54,9 +90,9 @@ it('the result files of a command keep what may be an id, because they are still
 it.each([
   [`${HOST}/services/${TOKEN}`, undefined, `${HOST}/services/*`],
   [`${HOST}/shipping-confirmations`, undefined, `${HOST}/shipping-confirmations`],
-  [`${HOST}/services/${TOKEN}`, 'SLACK_URL', 'https://*/services/*'],
-  [`${HOST}/open/sesame`, 'WEBHOOK_URL', 'https://*/open/*'],
-])('the line for %s from %s has no mask, and names that sink', (url, name, pattern) => {
+  [`${HOST}/services/${TOKEN}`, 'SLACK_URL', 'https://[SLACK_URL.host]/services/*'],
+  [`${HOST}/open/sesame`, 'WEBHOOK_URL', 'https://[WEBHOOK_URL.host]/open/*'],
+])('the line for %s from %s has no secret, and names that sink', (url, name, pattern) => {
   if (name !== undefined) addSecret({ name, value: url, source: 'environment' })
   const sink = `POST ${url}`
   const line = new Sinks({ sinks: {}, writes: [] }).line(sink, { optional: true })
@@ -64,6 +100,19 @@ it.each([
   expect(
     new Sinks({ sinks: { [`POST ${pattern}`]: { role: 'result', optional: true } }, writes: [] }).of(sink).optional,
   ).toBe(true)
+})
+
+it.each([
+  ['https://pay.example', 'pay.example'],
+  ['https://pay.example:8443/v1', 'pay.example:8443'],
+  ['pay.example', 'pay.example'],
+  ['https://ledger.example,https://pay.example', 'pay.example'],
+])('the line for the host of %s applies to no other host', (value, host) => {
+  addSecret({ name: 'PAY_URL', value, source: 'environment' })
+  const line = new Sinks({ sinks: {}, writes: [] }).line(`POST https://${host}/v1/events`, { optional: true })
+  expect([masked(line), line.includes('pay.example')]).toEqual([line, false])
+  const sinks = new Sinks({ sinks: { [line.split("'")[1]!]: { role: 'result', optional: true } }, writes: [] })
+  expect([host, 'ledger.example'].map(one => sinks.of(`POST https://${one}/v1/events`).optional)).toEqual([true, false])
 })
 
 it.each([TOKEN, 'aBcDeFgHiJkLmNoP', '[path]', '[path~2]', '[HOOK.path]', '[masked:abcdefghijkl]'])(
@@ -84,6 +133,47 @@ it('an older token of a command finds the injection point whose path it spells o
   expect(withMaskedNames(stored, ['after POST /hook/*'], { masks: new Masks([]), settings: [] })).toEqual([
     [{ fault: 'kill', point: 'after POST /hook/*' }],
   ])
+})
+
+function recordingOf(token: string, statement: string) {
+  const run = new RunCredentials()
+  const call = callOf(`/hook/${token}`)
+  run.calls(call)
+  const bytes = (text: string): string => Buffer.from(text).toString('base64')
+  const events = [
+    { kind: 'data', id: 0, bytes: bytes(statement) },
+    { kind: 'call', id: 1, method: 'POST', url: call.url, headers: {}, bytes: bytes(call.body), status: 200 },
+    { kind: 'line', text: `posted to ${call.url}` },
+  ]
+  const inputs: SessionInput[] = events.map(event => [0, 'service', 'a', event])
+  noteHeldCredentials(inputs, host => host === 'a', run)
+  inputs.push([0, 'service', RUNNER_HOST, { used: [sideEffectOfCall(call).sink] }])
+  const service = { definition: resolveService({ name: 'a', feeds: [] }), folder: emptyFolder() }
+  const warnings = secretsInData({ served: { inputs } } as unknown as Plan, service)
+  return { stored: [...storedInputs(inputs)].map(input => input[3] as Record<string, string>), warnings }
+}
+
+it.each([TOKEN, '3bq7xk2', 'b825dc5c2be56ae264a1192551d8765d'])(
+  'a stored recording has one fingerprint for %s, in its calls, its output and its sinks',
+  token => {
+    const { stored, warnings } = recordingOf(token, 'select 1')
+    const [, call, line, reference] = stored
+    expect(JSON.stringify(stored)).not.toContain(token.slice(0, 7))
+    expect(call!['url']).toMatch(/\/hook\/\[masked:[^/]+\]$/)
+    expect(line!['text']).toBe(`posted to ${call!['url']}`)
+    expect(reference!['used']).toEqual([sideEffectOfCall({ ...callOf(''), url: call!['url']! }).sink])
+    expect([stableName(`POST ${call!['url']}`), warnings]).toEqual([`POST ${HOST}/hook/*`, []])
+  },
+)
+
+it.each([
+  ['a statement', `insert into hooks values ('${TOKEN}')`, []],
+  ['the definition', 'select 1', [`sinks: { 'POST ${HOST}/hook/${TOKEN}': {} }`]],
+])('a recording keeps a token that %s has too, and the run warns of it', (_, statement, code) => {
+  noteCode(code)
+  const { stored, warnings } = recordingOf(TOKEN, statement)
+  expect([stored[1]!['url'], stored[0]!['credentials']]).toEqual([`${HOST}/hook/${TOKEN}`, [['path', TOKEN]]])
+  expect(warnings).toEqual([expect.stringContaining("add 'path' to `harmless`")])
 })
 
 /** It posts the id of each order to a webhook, and so posts it again after a kill. */
@@ -136,7 +226,7 @@ it.each([
     const trace = await trial(cwd, 'trace', folder, '--all')
     expect([replay.code, trace.code]).toEqual([1, 0])
 
-    const uploaded = [join(cwd, 'reports.json'), ...files().filter(one => basename(one) !== 'session.jsonl.gz')]
+    const uploaded = [join(cwd, 'reports.json'), ...files()]
     const printed = [first, replay, trace].map(({ stdout, stderr }) => stdout + stderr)
     expect([...printed, ...uploaded.map(file => readFileSync(file))].flatMap(one => dummiesIn(one))).toEqual([])
     expect(first.stdout).toContain("sink: 'POST http://chat.test/services/*'")

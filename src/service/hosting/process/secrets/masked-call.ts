@@ -72,7 +72,7 @@ const mapHeaders = ({ headers }: Call, map: (value: string, name: string) => str
 /**
  * Replaces a value by a hash and the record ids in it. The hash has only letters, since digits could look like an id.
  */
-function fingerprint(value: string): string {
+export function fingerprint(value: string): string {
   const digest = createHmac('sha256', KEY).update(value).digest().subarray(0, 12)
   const letters = String.fromCharCode(...digest.map(byte => 97 + (byte % 26)))
   return `[${['masked', letters, ...idsIn(withIdsUnescaped(value))].join(':')}]`
