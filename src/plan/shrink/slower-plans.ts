@@ -39,8 +39,15 @@ export function slowerPlans(failing: Plan, given: GivenSettings | undefined): Pl
     ...factors.flatMap(factor => [longer(() => factor), longer(what => (what === 'span' ? factor : 1))]),
     ...evenlySlower(plan, given),
     ...Array.from({ length: MIXED_PLANS }, (_, nth) => ({ ...longer(anyFactor), redraw: nth })),
+    ...(mayEndBeforeFault(plan) ? factors.map(factor => waitingForFaults(longer(() => factor))) : []),
   ].filter(({ timing }) => timing.chaosUs <= MAX_CHAOS_US)
 }
+
+/** The fault phase ends when the cluster is idle, even if a fault has seen its event and only waits out its delay. */
+const mayEndBeforeFault = ({ timing, faults }: Plan): boolean =>
+  timing.endsWhenIdle === true && faults.some(({ when }) => 'on' in when && when.after > 0)
+
+const waitingForFaults = (plan: Plan): Plan => ({ ...plan, timing: { ...plan.timing, endsWhenIdle: false } })
 
 /** Returns candidates whose network and disks are slowed down by the same factor, which preserves the races. */
 export function evenlySlower(plan: Plan, given: GivenSettings | undefined): Plan[] {
