@@ -9,7 +9,7 @@ export const LONG: TestOptions = { tags: ['long'] }
  */
 export const GUARD: TestOptions = { tags: ['guard'] }
 
-/** A slow test that generates `count` cases and checks them together. Every commit runs it with a tenth of them. */
+/** A slow test that generates `count` cases and checks them together. It also runs with a tenth of them, untagged. */
 export function itScaled(name: string, count: number, body: (count: number) => unknown): void {
   const tenth = Math.ceil(count / 10)
   it(`${name} (${tenth} cases)`, () => body(tenth))

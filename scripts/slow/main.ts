@@ -153,6 +153,8 @@ async function main(): Promise<void> {
   if (options.list) return console.log(chosen.map(lineOf).join('\n'))
   if (process.platform !== 'linux') refuse('the slow checks need Linux', '`npx vitest run FILE` runs a file anywhere')
 
+  if (options.sample !== undefined && chosen.length === 0)
+    problems.push('the sample, since no test has a recorded cost')
   const interrupt = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupt.abort())
   await runChecks(chosen, interrupt.signal)

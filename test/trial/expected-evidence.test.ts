@@ -1,6 +1,7 @@
 /** Tests how an entry of `expectedFailures` names a call, and which run shows whether its failure needs a fault. */
 import { expect, it } from 'vitest'
 import { experimentsOf, requestWithoutFaults } from '../../src/campaign/subjects/process/fault-free-run.ts'
+import { SweepVariants } from '../../src/campaign/subjects/process/variants/sweep-variants.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { withoutData } from '../../src/trial/expected/named-call.ts'
 import { faultFreePlan } from '../../src/trial/expected/without-faults.ts'
@@ -49,4 +50,15 @@ it('repeats real processes with their input and without faults, if an entry need
 it('names no fault for the failure of a token that has occurred without them', () => {
   expect(experimentsOf(runWith({}, [[]]), [KILL])).toEqual([[]])
   expect(experimentsOf(runWith({}, []), [KILL])).toEqual([KILL])
+})
+
+it('checks the run without faults of a variant whose failure an entry has accepted', async () => {
+  const accepted = { ...(runWith({}, [KILL]) as object), baseline: {} } as { result: object }
+  const failed = { result: { verdict: 'invalid', results: [], findings: [{ status: 'bad' }] } }
+  const runs = [{ ...accepted, result: { ...accepted.result, results: [], findings: [] } }, failed]
+  const runner = { workload: { facts: { conditions: { bounds: {} } } }, start: async () => runs.shift() }
+  const variants = new SweepVariants({ ...runner, forVariant: () => runner } as never, {} as never)
+  const checked: object[] = []
+  await variants['runVariant']('numbers', {} as never, async run => void checked.push(run))
+  expect(checked).toEqual([failed])
 })

@@ -26,12 +26,19 @@ const KNOWN_PARTS = new RegExp(
 /** How the recording of a real process has a token. */
 const FINGERPRINT = /\[masked:/
 
+/** The words of a name such as `SHIPPED`, `sendSMS` or `GetUserByID`. */
+const WORD_IN_NAME = /[A-Z]{2,}(?![a-z])|[A-Z]?[a-z]+/g
+const ACRONYM = /^[A-Z]{2,4}$/
+
 const isPlainWord = (text: string): boolean =>
   text.length <= MAX_WORD_LENGTH && (isWord(text) || (text.length === 2 && /[aeiouy]/i.test(text)))
 
 function isWords(run: string): boolean {
   const letters = SHORT_NAME.test(run) ? run.replace(/^v\d|\d$/g, '') : run
-  return (/^[A-Z]?[a-z]+$/.test(letters) || CAMEL_CASE.test(letters)) && letters.split(/(?=[A-Z])/).every(isPlainWord)
+  const parts = letters.match(WORD_IN_NAME) ?? []
+  const others = parts.filter(part => !isPlainWord(part.toLowerCase()))
+  const isAcronym = others.length === 1 && parts.length > 1 && ACRONYM.test(others[0]!)
+  return letters !== '' && parts.join('') === letters && (others.length === 0 || isAcronym)
 }
 
 const readsAsWords = (part: string): boolean =>

@@ -8,7 +8,7 @@ const MOUNTS = new MountTable(String.raw`3 1 0:3 / /data/old rw - tmpfs hidden r
 2 1 0:2 / /data rw - tmpfs covered rw
 4 2 0:4 / /data rw,nosuid master:2 shared:3 - nfs server:/data rw
 5 4 0:5 / /data/my\040files rw - tmpfs spaces rw
-6 1 0:6 / /database ro - squashfs image ro
+6 1 0:6 / /usr ro - squashfs image ro
 `)
 
 it('a mount is hidden by one at its path, and by one on a folder above it', () => {
@@ -16,7 +16,7 @@ it('a mount is hidden by one at its path, and by one on a folder above it', () =
     '/ ext4',
     '/data nfs',
     '/data/my files tmpfs',
-    '/database squashfs',
+    '/usr squashfs',
   ])
   expect(MOUNTS.holding('/data/old/file').type).toBe('nfs')
 })
@@ -27,7 +27,7 @@ it.each([
   ['java.nio.file.FileSystemException: /data/out: Read-only file system', true],
   ['open out/report.csv: read-only file system', true],
   ["rm: cannot remove '/data/team/out': Value too large for defined data type", true],
-  ['open /database/out: read-only file system', false],
+  ['open /usr/out: read-only file system', false],
   ['retryable codes: EAGAIN, EROFS', false],
   ['cannot execute INSERT in a read-only transaction', false],
 ])('%s tells of a write that only isolation refuses: %s', (line, isRefused) => {
@@ -37,4 +37,8 @@ it.each([
 it('does not blame isolation for a write that the user has no permission for', () => {
   const couldWrite = (path: string) => isWritableOutside(path, MOUNTS, () => false)
   expect(refusedWriteIn('cannot open /var/log/app.log (Read-only file system)', couldWrite)).toBeUndefined()
+})
+
+it('does not take the route of a request for the path of the write', () => {
+  expect(refusedWriteIn('ERROR POST /orders: Read-only file system (os error 30)', () => false)).toBeDefined()
 })

@@ -13,6 +13,9 @@ const ABSOLUTE_PATH = /(?<![\w./])\/[^\s'"`‘’:,()]+/g
 /** The path stands next to the error, also in a long line of a structured log. */
 const CONTEXT = 200
 
+/** The route of a request, such as `/orders`, looks like a path too, but begins with no folder of the machine. */
+const beginsWithFolder = (path: string): boolean => existsSync(path.split('/', 2).join('/'))
+
 /** Whether this user could write to the path, or create it, without isolation. */
 export function isWritableOutside(path: string, mounts = MountTable.of('self'), hasPermission = isWritable): boolean {
   const real = realPathOf(path)
@@ -30,7 +33,7 @@ export function refusedWriteIn(
   const at = line.search(REFUSAL)
   if (at < 0) return undefined
   const excerpt = line.slice(Math.max(0, at - CONTEXT), at + CONTEXT).trim()
-  const paths = excerpt.match(ABSOLUTE_PATH) ?? []
+  const paths = excerpt.match(ABSOLUTE_PATH)?.filter(beginsWithFolder) ?? []
   // The name of the error alone may stand in any list of codes.
   const isRefused = paths.length === 0 ? TEXT.test(excerpt) : paths.some(couldWrite)
   return isRefused ? excerpt : undefined

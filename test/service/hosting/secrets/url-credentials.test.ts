@@ -42,6 +42,7 @@ it.each([
   ['/hook/4839-2017-4839', '/hook/[path]'],
   ['/hook/b825dc5c2be56ae264a1192551d8765d', '/hook/[path]'],
   ['/oauth2/v1.2.3/getById/user-42/2027-01-10/index.html', undefined],
+  ['/orders/SHIPPED/CANCELLED/sendSMS/GetUserByID', undefined],
   ['/v1alpha1/shipping-confirmations/createShippingConfirmation/20270110/order1000001', undefined],
 ])('a call of %s is shown as %s', (path, shown = path) => {
   const ids = new RunIds()

@@ -28,6 +28,7 @@ import { confirm, type ReportableViolation } from '../confirm.ts'
 import { commitsRarely } from '../../../../trial/process/experiments/record-waits.ts'
 import type { RunCosts } from '../run-costs.ts'
 import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
+import { requestWithoutFaults } from '../fault-free-run.ts'
 import { requestFor } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { failuresOf, verdictOf } from '../sweep-results.ts'
@@ -250,7 +251,7 @@ export class SweepVariants {
     const { baseRunner, list } = this
     const { faults, onExperiment, shrinks = true } = this.options
     const runner = baseRunner.forVariant(name)
-    const run = await runner.start({
+    const own = await runner.start({
       maxExperiments: MAX_EXPERIMENTS,
       ignoresSuspicions: true,
       next: ({ points }, finished) => {
@@ -263,7 +264,10 @@ export class SweepVariants {
         return next
       },
     })
-    runner.baseline = run.baseline
+    runner.baseline = own.baseline
+    const control = requestWithoutFaults(own)
+    const faultFree = control && (await runner.start(control))
+    const run = faultFree === undefined || verdictOf(faultFree).verdict === 'valid' ? own : faultFree
     const { verdict, reason } = verdictOf(run)
     const [finding] = failuresOf(run)
     const unstated = unstatedOf(list.stated, { variant: name })
