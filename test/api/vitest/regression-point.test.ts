@@ -34,6 +34,7 @@ const mailerWith = (MISTAKE: string, feeds = ['orders']) =>
   })
 const fixed = mailerWith('')
 const faulty = mailerWith('gives-up')
+const SEND = { workload: 'mailer', at: 'POST /send' }
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: 'mailer' }
 
 describe('the option `at`', () => {
@@ -58,8 +59,8 @@ describe('the option `at`', () => {
     await expect(test).rejects.toThrow(/FAIL never-handled/)
     const folder = join(out, readFileSync(join(out, 'latest'), 'utf8').trim())
     const { reproduce } = JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8')) as ReportModel
-    expect(reproduce.point).toEqual({ workload: 'mailer', at: 'POST /send' })
-    expect(reproduce.vitest).toContain("at: 'POST /send'")
+    expect(reproduce.point).toEqual(SEND)
+    expect(reproduce.vitest).toContain("runTrials({ workload: faulty, at: 'POST /send' })")
   })
 
   it('passes with the fix, after a trial for each fault', LONG, async () => {
@@ -91,7 +92,7 @@ describe('a failure by a random fault', LONG, () => {
     const lasting = plan.faults.map(one => ({ ...one, action: { ...one.action, durationUs: 40_000_000 } }))
     const run = await traceRun({ plan: { ...plan, faults: lasting }, token: undefined }, faulty)
     expect(run.finding?.anomaly).toBe('never-handled')
-    expect(await findRegressionPoint(run, faulty)).toEqual({ workload: 'mailer', at: 'POST /send' })
+    expect(await findRegressionPoint(run, faulty)).toEqual(SEND)
     const other = { ...run, finding: { ...run.finding!, anomaly: 'wrong-state' } }
     expect(await findRegressionPoint(other, faulty)).toBeUndefined()
   })
