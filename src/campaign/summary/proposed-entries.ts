@@ -55,11 +55,8 @@ function whyStillFailing(needed: FailureEvidence, entries: readonly ExpectedFail
   return `${entry} does not accept this, because it ${isOtherCall ? 'has another call' : 'occurs without faults'}. It may be a new bug.`
 }
 
-function alsoAccepted({ anomaly, cause, needsFault }: FailureEvidence): string | undefined {
+function alsoAccepted({ cause, needsFault }: FailureEvidence): string | undefined {
   if (cause !== undefined) return undefined
   const which = needsFault ? 'if it needs a fault too' : 'even if it needs no fault'
-  return (
-    `No cause is known, so this also accepts any other bug with such a ${anomaly} finding, ${which}. ` +
-    'A campaign without a valid trial stays unknown.'
-  )
+  return `No cause is known, so this also accepts any other such bug, ${which}.`
 }

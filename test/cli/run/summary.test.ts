@@ -169,7 +169,9 @@ it('a merged failure has at most 5 further lines', async () => {
 /** The lines around the failure and its announcement repeat neither its report nor its command. */
 function expectBriefFailure(outcome: Outcome): void {
   const stderr = outcome.stderr.replace(/^found .*\n/m, '')
-  const around = screenOf({ ...outcome, stderr, stdout: outcome.stdout.replace(/^FAIL .*\n(?:[ >].*\n)+/m, '') })
+  // The entries to paste, with their comments, are as many as the failing trials need.
+  const stdout = outcome.stdout.replace(/^FAIL .*\n(?:[ >].*\n)+/m, '').replace(/^ {2}(?:\{ anomaly|\/\/).*\n/gm, '')
+  const around = screenOf({ ...outcome, stderr, stdout })
   expect(outcome.code).toBe(1)
   expect(around.length, outcome.stdout).toBeLessThanOrEqual(5)
   expect(around.join()).not.toMatch(/\.html|replay/)
