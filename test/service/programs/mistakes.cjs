@@ -117,7 +117,7 @@ async function consumeRefunds(groupId = 'billing') {
 }
 
 async function consume() {
-  if (process.env.SHARES_GROUP) void consumeRefunds()
+  if (process.env.SHARES_GROUP) setTimeout(consumeRefunds, 6000) // It must not lead the group.
   await consumer.connect()
   await consumer.subscribe({ topics: [/^orders/], fromBeginning: true })
   await consumer.run({
