@@ -53,7 +53,7 @@ it('names no fault for the failure of a token that has occurred without them', (
 })
 
 it('checks the run without faults of a variant whose failure an entry has accepted', async () => {
-  const accepted = { ...(runWith({}, [KILL]) as object), baseline: {} } as { result: object }
+  const accepted = { ...(runWith({}, [KILL]) as { result: object }), baseline: {} }
   const failed = { result: { verdict: 'invalid', results: [], findings: [{ status: 'bad' }] } }
   const runs = [{ ...accepted, result: { ...accepted.result, results: [], findings: [] } }, failed]
   const runner = { workload: { facts: { conditions: { bounds: {} } } }, start: async () => runs.shift() }

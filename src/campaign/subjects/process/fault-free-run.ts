@@ -11,10 +11,11 @@ type EndedRun = Pick<ProcessRun, 'result' | 'plan' | 'finished' | 'instances' | 
 
 /** @returns undefined if no such run is needed */
 export function requestWithoutFaults({ result, plan, finished, instances, input }: EndedRun): RunRequest | undefined {
+  if (result.verdict !== 'valid' || !assumesFaults(result)) return undefined
   const conditions = faultFreeConditions(plan.conditions)
   const hasOtherConditions = Object.keys(conditions ?? {}).length < Object.keys(plan.conditions ?? {}).length
   const hasFaults = hasOtherConditions || finished.some(({ experiment }) => experiment.length > 0)
-  if (result.verdict !== 'valid' || !hasFaults || !assumesFaults(result)) return undefined
+  if (!hasFaults) return undefined
   return requestFor({ experiments: finished.map(() => []), instances, conditions, input })
 }
 
