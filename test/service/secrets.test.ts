@@ -57,7 +57,8 @@ it(
     const open = notifier('.env.example')
     const openTrace = new ColumnarTrace()
     const real = await runTrial(open.plan, open.workload, { trace: openTrace })
-    expect(JSON.stringify(real.findings)).toContain('DUMMY1')
+    // No file gives this run a secret. Only the token in its URL becomes one, when the call is made.
+    expect(JSON.stringify(real.findings)).toContain('/services/[path]')
     expect([...traceLines(openTrace)].join()).toContain('DUMMY4')
 
     const { plan, workload } = notifier('.env')
