@@ -53,7 +53,7 @@ export function formatTable(table: Table, names: readonly string[]): string {
   return `${[HEADER, ...lines].join('\n')}\n`
 }
 
-/** @param run undefined if the files differ from those of the commit, which then gets neither credit nor blame */
+/** @param run undefined if there are uncommitted changes; only the cost is then recorded */
 export function withResult(row: Row, result: Result, run: Run | undefined): Row {
   // A check may fail at its first step, so a failure says nothing about the cost.
   if (!result.hasPassed) return { ...row, failed: run ?? row.failed }

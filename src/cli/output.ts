@@ -97,7 +97,7 @@ export class CliOutput {
 
   style(style: Style, text: string): string {
     if (this.color === 'never') return text
-    // The escape characters of the text itself must not pass for those of the style.
+    // An escape character in the text must not be mistaken for a colour code.
     const styled = styleText(style, showInvisible(maskedOutput(text)), { validateStream: this.color !== 'always' })
     return styled.replaceAll('\u001b', ESCAPE)
   }

@@ -1,7 +1,8 @@
 /**
  * Matches each finding of a traced run, by its own evidence, with the entries of `expectedFailures`.
  *
- * For example, an entry names `never-handled` in `orders` with the cause `commit-before-work`, and a run loses two records.
+ * For example, an entry names `never-handled` in `orders` with the cause `commit-before-work`, and a run loses
+ * two records.
  * 1. The offset of record 7 was committed, and its process was killed before the write. That finding is expected.
  * 2. The write of record 9 failed, and its offset was committed afterwards. That finding fails the trial.
  */

@@ -11,8 +11,8 @@ import { stableName } from './stable-names.ts'
 type TextOf = DetectorContext['textOf']
 
 /**
- * These causes tell of a request that has failed. The proof of another, such as `commit-before-work`, has one only after
- * some faults, and the mistake does not lie there.
+ * These causes tell of a request that has failed. The proof of another, such as `commit-before-work`, has one only
+ * after some faults, and the mistake does not lie there.
  */
 const OF_FAILED_REQUEST: ReadonlySet<CauseCode> = new Set([
   'swallowed-error',

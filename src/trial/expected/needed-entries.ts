@@ -1,6 +1,6 @@
 /**
  * Finds the entries of `expectedFailures` that failing runs need. Each run is checked as it will be once they are
- * pasted, and gets an entry for whatever the others do not accept. So an entry is only offered by the code that applies it.
+ * pasted, and gets an entry for whatever the others do not accept. So the same code offers and applies an entry.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { asUserWorkload } from '../../../workloads/kinds.ts'
@@ -19,7 +19,7 @@ export class NeededEntries {
   private readonly needed: FailureEvidence[] = []
   /** Why a run would not pass even with these entries. */
   private readonly obstacles = new Set<string>()
-  /** Those of the definition, followed by the needed ones. */
+  /** The definition's entries, followed by the needed ones. */
   private readonly entries: ExpectedFailure[]
   private readonly results = new Map<string | Plan, TrialResult>()
   private readonly workload: Workload

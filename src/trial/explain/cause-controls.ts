@@ -50,7 +50,7 @@ export type MadeControls = Map<string, ControlRun | undefined>
 
 /**
  * Detectors are synchronous. So `describe` collects their questions, and runs again until they have no new ones.
- * @param made the runs for other findings of this trial. They save time, and do not change which questions get an answer.
+ * @param made the runs for other findings of this trial. They only save time, and change no answer.
  */
 export async function withControls<T>(
   trial: ControlledTrial,

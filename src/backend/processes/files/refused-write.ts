@@ -23,7 +23,7 @@ export function isWritableOutside(path: string, mounts = MountTable.of('self'), 
 }
 
 /**
- * The kernel reports a read-only mount before a missing permission, so a write that fails in any case has this error too.
+ * The kernel reports a read-only mount before a missing permission, so a forbidden write has this error too.
  * @returns the part of the line that tells of the write
  */
 export function refusedWriteIn(
