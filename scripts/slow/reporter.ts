@@ -13,6 +13,17 @@ export const DEADLINE = 'SLOW_TESTS_DEADLINE'
 
 const send = (file: string, result: Result): void => void process.send!({ file, result } satisfies Message)
 
+/** Vitest prints errors only at the end of a run, which may be hours away, and never after an interrupt. */
+function printErrors(file: TestModule): void {
+  const failures = [
+    ...[file, ...file.children.allSuites()].map(part => ({ part, errors: part.errors() })),
+    ...[...file.children.allTests('failed')].map(part => ({ part, errors: part.result().errors ?? [] })),
+  ]
+  for (const { part, errors } of failures)
+    for (const { message, stack = message, diff = '' } of errors)
+      console.log(`FAIL ${file.relativeModuleId} ${'fullName' in part ? part.fullName : ''}\n${stack}\n${diff}`)
+}
+
 export default class Results implements Reporter {
   private readonly running = new Set<string>()
   private readonly passed = new Set<string>()
@@ -35,7 +46,10 @@ export default class Results implements Reporter {
     if (this.isCancelled || state === 'pending' || state === 'queued') return
     this.running.delete(name)
     const { cost } = file.meta()
-    if (state === 'failed') send(name, { hasPassed: false })
+    if (state === 'failed') {
+      printErrors(file)
+      send(name, { hasPassed: false })
+    }
     if (state === 'passed' && cost !== undefined) {
       this.passed.add(name)
       send(name, { hasPassed: true, cost })
