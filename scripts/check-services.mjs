@@ -20,7 +20,6 @@ const PARTS = ['trials', 'twin', 'digests', 'first-steps', 'client-fault']
 const options = new Command('check-services')
   .description('do services of users pass, and do their twins with a fault fail?')
   .option('--only <NAMES>', `some of ${NAMES.join(',')}`)
-  .option('--subset <N>', 'only two services: the N-th pair, counted round and round')
   .option('--parts <NAMES>', 'what to check', PARTS.join())
   .option('--seeds <N>', 'trials of each service', '20')
   .option('--base-seeds <N>', 'campaigns in the first steps', '1')
@@ -38,9 +37,7 @@ function among(known, list, what) {
   process.exit(64)
 }
 
-const pairOf = turn => [0, 1].map(step => NAMES[(2 * turn + step) % NAMES.length])
-const wanted =
-  options.subset === undefined ? among(NAMES, options.only ?? NAMES.join(), 'service') : pairOf(Number(options.subset))
+const wanted = among(NAMES, options.only ?? NAMES.join(), 'service')
 const parts = among(PARTS, options.parts, 'part')
 const folder = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial-services-')))
 const installedNodes = new Map([[OWN_NODE, process.execPath]])

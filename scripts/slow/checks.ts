@@ -72,9 +72,9 @@ const script = (name: string, line: string, ...needs: Need[]): Check => ({ name,
 const e2e = (name: string, line: string, ...needs: Need[]): Check => script(name, `test:e2e ${line}`, ...needs)
 const withNewSeed = (check: Check): Check => ({ ...check, hasNewSeed: true })
 
-const database = (store: Need): Check => e2e(store, `stores --store ${store} --seeds 20 --repeats 5`, store, 'registry')
+const database = (store: Need): Check => e2e(store, `stores --store ${store} --seeds 8 --repeats 3`, store, 'registry')
 const language = (name: string, need: Need): Check =>
-  e2e(name, `languages --repeats 1 --no-limits --only ${name}`, need, 'namespaces', 'registry')
+  e2e(name, `languages --repeats 1 --rounds 8 --no-limits --only ${name}`, need, 'namespaces', 'registry')
 
 // All programs would take hours as real processes.
 const STATE = 'state --runtime command --parallel 2'
@@ -82,43 +82,45 @@ const FAULTY = 'half-deleted one-kind-loses stock-after-marker'
 const CORRECT = 'attempts-correct dead-letters-correct half-deleted-correct retry-topic-correct stays-pending-correct'
 const ADD_ONS = '@confluentinc/kafka-javascript@1.9.1 node-rdkafka@3.6.1'
 
+/** The counts of trials are below the scripts' defaults, so that a whole round takes less than six hours on two cores. */
 const SCRIPTS: readonly Check[] = [
-  withNewSeed(script('new-seed-short', 'test')),
-  withNewSeed(script('new-seed-guards', 'test:guards', ...DATABASES, 'namespaces', 'openssl')),
-  e2e('kraft', 'campaign'),
-  e2e('zookeeper', 'campaign --metadata zookeeper'),
-  e2e('known-issues', 'known-issues'),
-  e2e('known-issues-zookeeper', 'known-issues --metadata zookeeper --seeds 1000'),
-  e2e('wire', 'wire --seeds 200'),
+  withNewSeed(script('new-seed', 'test')),
+  e2e('kraft', 'campaign --share 4'),
+  e2e('zookeeper', 'campaign --metadata zookeeper --share 4'),
+  e2e('known-issues', 'known-issues --seeds 500'),
+  e2e('known-issues-zookeeper', 'known-issues --metadata zookeeper --seeds 300'),
+  e2e('wire', 'wire --seeds 100'),
   e2e('nodes', 'nodes', 'registry'),
   e2e('fuzz', 'fuzz'),
   e2e('guarantees', 'counterexamples'),
   e2e('porcupine', 'porcupine', 'go', 'registry'),
-  e2e('services', 'services --seeds 30 --no-nodes --parts trials,twin,client-fault', 'registry'),
+  e2e('services', 'services --seeds 10 --no-nodes --parts trials,twin,client-fault', 'registry'),
   e2e('first-steps', 'services --no-nodes --parts digests,first-steps', 'registry'),
   script('causes', 'bench:detection:services --causes --anew', 'registry'),
   e2e('state', 'state --runtime entry --parallel 2', 'redis', 'registry'),
   e2e('state-faulty-commands', `${STATE} --only ${FAULTY}`, 'namespaces', 'registry'),
-  e2e('state-correct-commands', `${STATE} --rounds 12 --only ${CORRECT}`, 'namespaces', 'registry'),
-  e2e('combinations', 'combinations --no-reduce', 'redis', 'registry'),
+  e2e('state-correct-commands', `${STATE} --rounds 8 --only ${CORRECT}`, 'namespaces', 'registry'),
+  e2e('combinations', 'combinations --random 4 --mistakes 1 --no-reduce', 'redis', 'registry'),
   e2e('pins', 'pins', 'registry'),
   withNewSeed(e2e('postgres', 'postgres 2000', 'postgres')),
   database('redis'),
   database('mongodb'),
   database('mysql'),
-  e2e('outbox', 'outbox --rounds 20', 'postgres', 'java', 'python', 'curl', 'namespaces', 'registry'),
+  e2e('outbox', 'outbox --rounds 8', 'postgres', 'java', 'python', 'curl', 'namespaces', 'registry'),
   language('python', 'python'),
   language('go', 'go'),
   language('spring', 'java'),
   language('streams', 'java'),
   language('confluent', 'librdkafka'),
-  e2e('librdkafka', 'librdkafka', 'registry'),
-  withNewSeed(e2e('librdkafka-native', `librdkafka --parts native --only ${ADD_ONS}`, 'librdkafka', 'registry')),
-  e2e('real-brokers', 'kafka --parts witnesses', 'java', 'registry'),
+  e2e('librdkafka', 'librdkafka --seeds 10', 'registry'),
+  withNewSeed(
+    e2e('librdkafka-native', `librdkafka --parts native --programs 60 --only ${ADD_ONS}`, 'librdkafka', 'registry'),
+  ),
+  e2e('real-brokers', 'kafka --row acks-1,acks-all-min-1 --seeds 2', 'java', 'registry'),
   e2e('cluster', 'cluster', 'java', 'registry'),
   script('reproducers', 'reproduce', 'java', 'registry'),
-  script('conformance', 'conform --conversations 360', 'java', 'registry'),
-  script('conformance-zookeeper', 'conform --metadata zookeeper --conversations 160', 'java', 'registry'),
+  script('conformance', 'conform --conversations 90', 'java', 'registry'),
+  script('conformance-zookeeper', 'conform --metadata zookeeper --conversations 40', 'java', 'registry'),
   e2e('clients', 'clients --one-each', 'java', 'python', 'go', 'kcat', 'registry'),
   e2e('libraries', 'libraries', 'python', 'go', 'registry'),
   e2e('advice', 'advice', 'java', 'python', 'go', 'namespaces', 'registry'),

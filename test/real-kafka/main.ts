@@ -7,14 +7,13 @@ import { openKafka } from '../../src/backend/kafka/jvm/open-kafka.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import { oneOf, wholeNumber } from '../../src/cli/suggest.ts'
 import { SCENES } from './index.ts'
-import { runScenes, sharesOf } from './run-scenes.ts'
+import { runScenes } from './run-scenes.ts'
 import type { Result, Scene } from './scene.ts'
 import { Cluster } from './stage/cluster.ts'
 
 const program = new Command('reproduce')
   .description('shows known issues on real Kafka, each with a control')
   .argument('[ID...]', 'only these known issues')
-  .option('--share <N>', 'only the N-th share of about two minutes, counted round and round')
   .addOption(
     new Option('--release <VERSION>', 'the release that Maven fetches').default(KAFKA_VERSION).conflicts('kafkaHome'),
   )
@@ -24,7 +23,6 @@ const program = new Command('reproduce')
   .option('--list', 'print the scenes, and play none')
   .parse()
 const options = program.opts<{
-  share?: string
   release: string
   kafkaHome?: string
   tries: string
@@ -35,10 +33,7 @@ const options = program.opts<{
 function chosenScenes(): readonly Scene[] {
   const known = SCENES.map(scene => scene.id)
   const ids = program.args.map(id => oneOf('scene', id, known))
-  const named = SCENES.filter(scene => ids.length === 0 || ids.includes(scene.id))
-  if (options.share === undefined) return named
-  const shares = sharesOf(named)
-  return shares[wholeNumber('--share', options.share, 0, Number.MAX_SAFE_INTEGER) % shares.length]!
+  return SCENES.filter(scene => ids.length === 0 || ids.includes(scene.id))
 }
 
 function describe(result: Result): string {

@@ -1,4 +1,4 @@
-/** Plays scenes one after another, on as few clusters as they allow, and cuts the list into shares for CI. */
+/** Plays scenes one after another, on as few clusters as they allow. */
 import { checkScene, type Result, type Scene } from './scene.ts'
 import type { Shape } from './stage/shapes.ts'
 
@@ -16,32 +16,11 @@ export interface Run {
   report(scene: Scene, result: Result, isLast: boolean): void
 }
 
-const SHARE_SECONDS = 120
-
 /** Scenes of one shape follow each other, and those that spoil their cluster come last among them. */
 function inPlayingOrder(scenes: readonly Scene[]): Scene[] {
   const shapes = [...new Set(scenes.map(scene => scene.shape))]
   const rank = (scene: Scene): number => 2 * shapes.indexOf(scene.shape) + Number(scene.spoils !== undefined)
   return scenes.toSorted((a, b) => rank(a) - rank(b))
-}
-
-/** Every scene is in one share. A share takes about two minutes, with the starts of its clusters. */
-export function sharesOf(scenes: readonly Scene[]): Scene[][] {
-  const shares: Scene[][] = []
-  let seconds = Infinity
-  let last: Scene | undefined
-  for (const scene of inPlayingOrder(scenes)) {
-    const start = 5 + 4 * new Set([...scene.shape.brokers, ...scene.shape.controllers]).size
-    const own = scene.seconds + (scene.spoils === 'both' ? start : 0)
-    seconds += own + (last?.shape === scene.shape && last.spoils === undefined ? 0 : start)
-    if (seconds > SHARE_SECONDS) {
-      shares.push([])
-      seconds = start + own
-    }
-    shares.at(-1)!.push(scene)
-    last = scene
-  }
-  return shares
 }
 
 /** @returns the last result of each scene, in playing order */

@@ -11,8 +11,6 @@ export interface Scene<Observation = unknown> {
   /** The one point in which the control differs, in one sentence. */
   readonly control: string
   readonly shape: Shape
-  /** Wall time of control and scene on an idle machine, without the start of the cluster. It sizes the shares. */
-  readonly seconds: number
   /** `scene`: the cluster is of no use after the scene, but is after the control. `both`: after either. */
   readonly spoils?: 'scene' | 'both'
   /** Throws if a step before the observation does not go as planned. */

@@ -1,7 +1,7 @@
 /** How scenes are checked, repeated and shared out, without a JVM. */
 import { describe, expect, it } from 'vitest'
 import { SCENES } from './index.ts'
-import { runScenes, sharesOf } from './run-scenes.ts'
+import { runScenes } from './run-scenes.ts'
 import { checkScene, type Scene } from './scene.ts'
 import { ONE_BROKER, THREE_BROKERS } from './stage/shapes.ts'
 import { isKnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
@@ -38,7 +38,6 @@ describe('the runner', () => {
     does: '',
     control: '',
     shape: ONE_BROKER,
-    seconds: 1,
     play: () => Promise.reject(new Error('the venue plays')),
     ...OUTCOMES,
     ...more,
@@ -126,12 +125,5 @@ describe('the list of scenes', () => {
 
   it('has no scene whose harm is harmless', () => {
     for (const { id, harm, harmless } of SCENES) expect(harm, id).not.toEqual(harmless)
-  })
-
-  it('is cut into short shares that leave nothing out', () => {
-    const shares = sharesOf(SCENES)
-    expect(shares.flatMap(share => share.map(scene => scene.id)).sort()).toEqual(ids.toSorted())
-    for (const share of shares.filter(scenes => scenes.length > 1))
-      expect(share.reduce((sum, scene) => sum + scene.seconds, 0)).toBeLessThan(120)
   })
 })

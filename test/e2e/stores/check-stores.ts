@@ -18,15 +18,12 @@ import { STORES } from './stores.ts'
 const PARTS = ['mistake', 'twin', 'init', 'features']
 const FOUND_WITHIN = 30
 const MAX_FAULTS = 2
-const SHARE = { seeds: '8', repeats: '4' }
 
-const program: Command = new Command('check-stores')
-const options = program
+const options = new Command('check-stores')
   .description('are mistakes of services with real stores found, and do the right programs pass and repeat?')
   .addOption(new Option('--store <NAME...>', 'only these stores').choices(Object.keys(STORES)))
   .addOption(new Option('--parts <NAME...>', 'what to check').choices(PARTS).default(PARTS))
   .option('--only <NAME...>', 'only these services and programs of features')
-  .addOption(new Option('--share <N>', 'only the N-th service of all, counted round and round').implies(SHARE))
   .option('--seeds <N>', 'trials of each right program', '100')
   .option('--repeats <N>', 'how many of them run again, in another process', '30')
   .option('--seed <BASE>', 'base seed of all trials', 'stores')
@@ -38,12 +35,10 @@ const options = program
       store?: string[]
       parts: string[]
       only?: string[]
-      share?: string
       folder?: string
     }
   >()
 
-if (!/^\d+$/.test(options.share ?? '0')) program.error(`error: --share takes a whole number, not '${options.share}'`)
 const folder = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial-stores-')))
 const always = ['--seed', options.seed, '--jobs', options.jobs]
 
@@ -107,18 +102,14 @@ async function convictsUnconfigured(path: string, { entry, anomaly }: StoreCases
   return `${anomaly} found in trial ${(await convicts(path, anomaly, ['--no-shrink'])).trials}`
 }
 
-const all = (options.store ?? Object.keys(STORES)).map(store => STORES[store]!.cases.map(one => ({ store, one })))
-const turn = Number(options.share)
-const ofTurn = all[turn % all.length]
-const chosen = ofTurn ? [ofTurn[Math.floor(turn / all.length) % ofTurn.length]!] : all.flat()
 const isAsked = (name: string): boolean => options.only?.includes(name) ?? true
 
 mkdirSync(folder, { recursive: true })
-for (const store of new Set(chosen.map(one => one.store))) {
+for (const store of options.store ?? Object.keys(STORES)) {
   const { folder: own, cases, unconfigured, features = {} } = STORES[store]!
   if (![...cases.map(({ name }) => name), ...Object.keys(features)].some(isAsked)) continue
   const installed = await install(own, folder)
-  for (const { one } of chosen.filter(each => each.store === store && isAsked(each.one.name))) {
+  for (const one of cases.filter(({ name }) => isAsked(name))) {
     const { name, mistake } = one
     const definition = `{ name: 'with-${name}', ...STORES['${store}'].cases[${cases.indexOf(one)}].definition }`
     if (options.parts.includes('mistake'))
@@ -128,7 +119,7 @@ for (const store of new Set(chosen.map(one => one.store))) {
     if (options.parts.includes('twin')) await check(name, () => passesAndRepeats(project(installed, name, definition)))
   }
   const names = Object.keys(options.parts.includes('features') ? features : {}).filter(isAsked)
-  for (const name of ofTurn ? names.splice(Math.floor(turn / all.length) % names.length, 1) : names) {
+  for (const name of names) {
     const definition = `{ name: '${name}', ...STORES['${store}'].features['${name}'] }`
     await check(name, () => hasFeatures(project(installed, name, definition)))
   }

@@ -14,7 +14,6 @@ const watermarkWaits = defineScene({
     'lowered from 3 to 2. The record stays unreadable through ten fetches of the other follower, until the next write.',
   control: 'The setting is lowered before the record is written.',
   shape: THREE_BROKERS,
-  seconds: 34,
   async play(stage, isControl) {
     const topic = await stage.topic({ 'min.insync.replicas': 3 })
     async function lower(): Promise<void> {
@@ -55,7 +54,6 @@ const cleanedBeforeCopied = defineScene({
     'becomes leader, and serves the deleted value.',
   control: '`delete.retention.ms` is longer than the pause.',
   shape: THREE_BROKERS,
-  seconds: 32,
   async play(stage, isControl) {
     const compacted = { 'cleanup.policy': 'compact', 'segment.ms': 500, 'min.cleanable.dirty.ratio': 0 }
     const topic = await stage.topic({ ...compacted, 'delete.retention.ms': isControl ? 86_400_000 : 1_000 })
@@ -95,7 +93,6 @@ const lastLeader = defineScene({
     'cancelled. When the killed broker starts, the controller resigns again and again, and the broker does not join.',
   control: 'The reassignment is not cancelled.',
   shape: THREE_BROKERS,
-  seconds: 42,
   spoils: 'scene',
   async play(stage, isControl) {
     const { cluster, network } = stage

@@ -37,7 +37,6 @@ const assignorStays = defineScene({
     'both partitions to one of them. Each keeps its partition.',
   control: 'The members are not static.',
   shape: PATIENT_LEADERS,
-  seconds: 6,
   async play(stage, isControl) {
     await stage.internalTopic('__consumer_offsets')
     const topics = [(await stage.topic()).name, (await stage.topic()).name]

@@ -30,7 +30,6 @@ const lateCommit = defineScene({
     'is 5 again, with either group protocol.',
   control: 'The copy arrives between the two commits.',
   shape: ONE_BROKER,
-  seconds: 8,
   async play(stage, isControl) {
     async function committedWith(protocol: 'classic' | 'consumer'): Promise<number> {
       const topic = await topicWith(stage, 10)
@@ -59,7 +58,6 @@ const formerMember = defineScene({
     'commits offset 5 explicitly, and the group accepts it.',
   control: 'The group has the classic protocol.',
   shape: ONE_BROKER,
-  seconds: 14,
   async play(stage, isControl) {
     const topic = await topicWith(stage, 10)
     const protocol = isControl ? 'classic' : 'consumer'
@@ -86,7 +84,6 @@ const offsetsByName = defineScene({
     'next consumer of the group skips five records of the new topic.',
   control: 'It commits before the topic is deleted.',
   shape: ONE_BROKER,
-  seconds: 4,
   async play(stage, isControl) {
     const topic = await topicWith(stage, 5)
     const member = await stage.member(topic, 'classic')
@@ -112,7 +109,6 @@ const lockedOut = defineScene({
   does: 'The response to the first heartbeat of a static Java consumer is lost. Its `poll` throws when it joins again.',
   control: 'The consumer has no `group.instance.id`.',
   shape: ONE_BROKER,
-  seconds: 3,
   async play(stage, isControl) {
     const topic = await topicWith(stage, 1)
     const member = await stage.member(topic, 'consumer', isControl ? {} : { 'group.instance.id': 'a' })
@@ -134,7 +130,6 @@ const lateJoin = defineScene({
   does: "A copy of a static Java consumer's first `JoinGroup` request arrives after it has joined. Its commit fails.",
   control: 'The copy never arrives.',
   shape: ONE_BROKER,
-  seconds: 3,
   async play(stage, isControl) {
     const topic = await topicWith(stage, 1)
     const member = await stage.member(topic, 'classic', { 'group.instance.id': 'a' })
@@ -155,7 +150,6 @@ const fullGroup = defineScene({
   does: 'One of two static Java consumers restarts in a group with `group.consumer.max.size=2`. Its `poll` throws.',
   control: 'The other consumer is not there.',
   shape: ONE_BROKER,
-  seconds: 4,
   async play(stage, isControl) {
     const topic = await topicWith(stage, 1)
     const start = (instance: string) => stage.member(topic, 'consumer', { 'group.instance.id': instance })

@@ -25,7 +25,6 @@ const coordinatorAnswers = defineScene({
     'with `requireStable` then gets offset 2 from the old one.',
   control: 'The network heals before the request.',
   shape: THREE_BROKERS,
-  seconds: 26,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const offsets = await stage.internalTopic('__consumer_offsets')
@@ -54,7 +53,6 @@ const leaderResetsReaders = defineScene({
     'still fetches from the old leader seeks to 3, and gets the record at 0.',
   control: 'The network heals before the seek.',
   shape: THREE_BROKERS,
-  seconds: 28,
   async play(stage, isControl) {
     const topic = await stage.topic()
     await topic.produce(['at 0', 'at 1'])
@@ -83,7 +81,6 @@ const coordinatorKeepsMembers = defineScene({
     'consumer. Its successor gives the partition to a second one, and both get the next record.',
   control: 'The network heals before that record is written.',
   shape: THREE_BROKERS,
-  seconds: 52,
   async play(stage, isControl) {
     const topic = await stage.topic({}, [3])
     const offsets = await stage.internalTopic('__consumer_offsets')

@@ -36,7 +36,6 @@ const deletedRecords = defineScene({
     'elected before the response arrives. It serves the deleted records.',
   control: 'The response arrives before the election.',
   shape: PATIENT_LEADERS,
-  seconds: 32,
   async play(stage, isControl) {
     const topic = await stage.topic({}, [1, 2])
     for (const record of ['deleted', 'kept']) await topic.produce([record])
@@ -65,7 +64,6 @@ const divergedBelowStart = defineScene({
     'offset and deletes it. The first broker follows, leads again, and acknowledges the retry without writing it.',
   control: 'The record is deleted after the first broker has caught up.',
   shape: PATIENT_LEADERS,
-  seconds: 34,
   async play(stage, isControl) {
     const topic = await stage.topic({}, [1, 2])
     const { producerId, producerEpoch } = await stage.initProducerId()
@@ -95,7 +93,6 @@ const epochBehindGap = defineScene({
     'and later serves the record that was never committed.',
   control: 'The replica is added before the cleaner runs.',
   shape: PATIENT_LEADERS,
-  seconds: 42,
   async play(stage, isControl) {
     const compacted = { 'cleanup.policy': 'compact', 'segment.ms': 200, 'min.cleanable.dirty.ratio': 0 }
     const topic = await stage.topic(compacted, [1, 2])
@@ -128,7 +125,6 @@ const validationIgnoresEpoch = defineScene({
     'gets no `LogTruncationException`, and continues with the second of them.',
   control: 'The older log is empty.',
   shape: PATIENT_LEADERS,
-  seconds: 60,
   async play(stage, isControl) {
     const topic = await stage.topic({ 'unclean.leader.election.enable': true }, [1, 2])
     const { unfence } = await diverge(stage, topic, async () => {
@@ -171,7 +167,6 @@ const fullIndex = defineScene({
     'fetch from 1.',
   control: 'The index has 64 KiB.',
   shape: PATIENT_LEADERS,
-  seconds: 6,
   async play(stage, isControl) {
     const topic = await stage.topic({ 'index.interval.bytes': 0 }, [1])
     await topic.produce(['first'])

@@ -33,7 +33,6 @@ const elrOutlives = defineScene({
     'unclean elections are off.',
   control: 'The replica is not removed.',
   shape: PATIENT_LEADERS,
-  seconds: 56,
   async play(stage, isControl) {
     const topic = await stage.topic({ 'min.insync.replicas': 3 })
     await topic.produce(['acknowledged'])
@@ -59,7 +58,6 @@ const elrCleared = defineScene({
     'all records, and the partition stays without a leader.',
   control: 'The setting is lowered after they have returned.',
   shape: PATIENT_LEADERS,
-  seconds: 30,
   // After the topic is deleted, the controller still lists its cleared ELR, and fails on an unclean registration.
   spoils: 'scene',
   async play(stage, isControl) {
@@ -85,7 +83,6 @@ const followerOffsets = defineScene({
     'follower is elected before its next fetch, and the record is lost.',
   control: 'The first leader reads the first change before the second is made.',
   shape: PATIENT_LEADERS,
-  seconds: 12,
   async play(stage, isControl) {
     const topic = await stage.topic({ 'min.insync.replicas': 2 })
     const id = await topicIdOf(stage, topic)
@@ -129,7 +126,6 @@ const minIsrLate = defineScene({
     'the record.',
   control: 'The leader gets its metadata.',
   shape: STRICT_LEADERS,
-  seconds: 56,
   async play(stage, isControl) {
     const topic = await stage.topic({ 'min.insync.replicas': 1 }, [1, 2])
     if (!isControl) await stopMetadata(stage, 1)
@@ -160,7 +156,6 @@ const pendingIsr = defineScene({
     'and the record is lost.',
   control: 'The leader reads that metadata before it asks.',
   shape: STRICT_LEADERS,
-  seconds: 60,
   async play(stage, isControl) {
     const { network } = stage
     const topic = await stage.topic({}, [1, 2])
@@ -206,7 +201,6 @@ const withoutBrokerEpoch = defineScene({
     'has restarted with an empty disk. It joins the ISR and is elected, and an acknowledged record is lost.',
   control: 'The follower has its broker epoch before it fetches.',
   shape: PATIENT_LEADERS,
-  seconds: 45,
   async play(stage, isControl) {
     const { cluster, network } = stage
     const topic = await stage.topic({}, [1, 2])
@@ -252,7 +246,6 @@ const lateHeartbeat = defineScene({
   does: 'A heartbeat of a broker arrives after its process has ended, and the controller makes the broker leader.',
   control: 'The heartbeat never arrives.',
   shape: PATIENT_LEADERS,
-  seconds: 24,
   async play(stage, isControl) {
     const topic = await stage.topic({}, [1])
     const late = stage.network.delay({ api: 'BrokerHeartbeat', from: 1 })
@@ -273,7 +266,6 @@ const lateRegistration = defineScene({
     'controller then refuses every heartbeat.',
   control: 'The registration never arrives.',
   shape: PATIENT_LEADERS,
-  seconds: 90,
   async play(stage, isControl) {
     const { network } = stage
     const server = stage.cluster.server(1)

@@ -23,7 +23,6 @@ const staleWatermark = defineScene({
     'has no offset.',
   control: 'Its followers fetch before the request.',
   shape: PATIENT_LEADERS,
-  seconds: 8,
   async play(stage, isControl) {
     const { name } = await stage.topic({}, [3])
     const offsets = await stage.internalTopic('__consumer_offsets')
@@ -89,7 +88,6 @@ const unrecordedJoin = defineScene({
     'assignment is written, and the next one fences the member.',
   control: 'The assignment is written before the change.',
   shape: PATIENT_LEADERS,
-  seconds: 6,
   async play(stage, isControl) {
     const offsets = await stage.internalTopic('__consumer_offsets')
     const old = await join(stage, 'restarts')
@@ -115,7 +113,6 @@ const memberReverted = defineScene({
     'The write of that id times out, and the next heartbeat is fenced.',
   control: 'The follower fetches before the write times out.',
   shape: PATIENT_LEADERS,
-  seconds: 16,
   async play(stage, isControl) {
     const offsets = await stage.internalTopic('__consumer_offsets')
     await sync(stage, await join(stage, 'restarts'))
@@ -199,7 +196,6 @@ const deposedDelivers = defineScene({
     'and another member then acquires that record from the old leader.',
   control: 'The network heals before that fetch.',
   shape: PATIENT_LEADERS,
-  seconds: 34,
   async play(stage, isControl) {
     const topic = await sharedTopic(stage)
     const old = await shareSession(stage, topic, 1)
@@ -225,7 +221,6 @@ const lateInitialization = defineScene({
     'offset 0. The next leader delivers offset 0 again.',
   control: 'The copy never arrives.',
   shape: PATIENT_LEADERS,
-  seconds: 10,
   async play(stage, isControl) {
     const topic = await sharedTopic(stage)
     const late = stage.network.delay({ api: 'InitializeShareGroupState' })

@@ -26,7 +26,6 @@ const firstSequence = defineScene({
     'with OUT_OF_ORDER_SEQUENCE_NUMBER.',
   control: 'The broker already has a batch of this producer.',
   shape: ONE_BROKER,
-  seconds: 1,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const send = await rawProducer(stage, topic)
@@ -48,7 +47,6 @@ const snapshot = defineScene({
     'retries, and the first record is in the log twice.',
   control: 'The connection breaks, but the broker does not restart.',
   shape: ONE_BROKER,
-  seconds: 10,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const producer = await stage.producer({ 'request.timeout.ms': 300_000, 'delivery.timeout.ms': 600_000 })
@@ -76,7 +74,6 @@ const renumbered = defineScene({
     'response to the second is lost. The producer retries it in a new epoch, and its record is in the log twice.',
   control: 'The first batch is small enough.',
   shape: ONE_BROKER,
-  seconds: 4,
   async play(stage, isControl) {
     const topic = await stage.topic({ 'max.message.bytes': 1_000 })
     const producer = await stage.producer({ 'batch.size': 0 })
@@ -106,7 +103,6 @@ const behindLogStart = defineScene({
     'the batch is appended at a new offset.',
   control: 'The broker does not restart.',
   shape: ONE_BROKER,
-  seconds: 8,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const send = await rawProducer(stage, topic)
@@ -132,7 +128,6 @@ const expired = defineScene({
     'appended again.',
   control: 'The copy arrives before the producer id has expired.',
   shape: ONE_BROKER,
-  seconds: 4,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const producer = await stage.producer()

@@ -25,7 +25,6 @@ const lateEnd = defineScene({
     'during the next. The producer aborts that one, but a Java consumer with `read_committed` gets its record.',
   control: 'The cluster has `transaction.version=2`.',
   shape: ONE_BROKER,
-  seconds: 6,
   async play(stage, isControl) {
     const topic = await stage.topic()
     await stage.useTransactionVersion(isControl ? 2 : 1)
@@ -49,7 +48,6 @@ const lateInit = defineScene({
   does: "A copy of a Java producer's own `InitProducerId` request arrives during its transaction, whose commit fails.",
   control: 'The copy never arrives.',
   shape: ONE_BROKER,
-  seconds: 3,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const producer = await producerOf(stage)
@@ -74,7 +72,6 @@ const staleEpoch = defineScene({
     "successor's commit fails.",
   control: 'The request arrives before that transaction begins.',
   shape: ONE_BROKER,
-  seconds: 3,
   async play(stage, isControl) {
     const topic = await stage.topic()
     await stage.internalTopic('__transaction_state')
@@ -102,7 +99,6 @@ const lateAdd = defineScene({
     'commit. The producer is idle for `transaction.timeout.ms`, and is fenced in its next transaction.',
   control: 'The copy never arrives.',
   shape: ONE_BROKER,
-  seconds: 22,
   async play(stage, isControl) {
     const topic = await stage.topic()
     await stage.useTransactionVersion(1)

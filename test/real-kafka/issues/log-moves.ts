@@ -54,7 +54,6 @@ const shorterCopy = defineScene({
     'throttled, a record is acknowledged, and the broker shuts down cleanly. After its start the record is gone.',
   control: 'The move is not throttled, so the copy has the record.',
   shape: TWO_DIRECTORIES,
-  seconds: 36,
   async play(stage, isControl) {
     await addDirectory(stage)
     const assignments = stage.network.watch({ api: 'AssignReplicasToDirs', from: 1 })
@@ -91,7 +90,6 @@ const movedLog = defineScene({
     'follower then gets `OFFSET_OUT_OF_RANGE` ten times, and joins the ISR only after the next write.',
   control: 'The log does not move.',
   shape: TWO_DIRECTORIES,
-  seconds: 34,
   async play(stage, isControl) {
     await addDirectory(stage)
     const topic = await stage.topic()

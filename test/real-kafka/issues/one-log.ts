@@ -65,7 +65,6 @@ const timestampBelowLogStart = defineScene({
     'segment has a matching record.',
   control: 'All records are in one segment, and the other topic is not compacted.',
   shape: ONE_BROKER,
-  seconds: 4,
   play: async (stage, isControl) => [
     await searchAfterDeletion(stage, isControl),
     await searchAfterCompaction(stage, isControl),
@@ -79,7 +78,6 @@ const beyondCrc = defineScene({
   does: 'One byte in the offset of a batch changes on disk. A Java consumer gets no error, and skips the next record.',
   control: 'The byte is in the value of a record, which the CRC covers.',
   shape: ONE_BROKER,
-  seconds: 2,
   async play(stage, isControl) {
     const topic = await stage.topic()
     for (const value of ['first', 'second', 'third', 'last']) await topic.produce([value])
@@ -98,7 +96,6 @@ const cleanerTrustsCrc = defineScene({
     'consumer gets 900 without an error.',
   control: 'The topic is not compacted.',
   shape: ONE_BROKER,
-  seconds: 3,
   async play(stage, isControl) {
     const policy = isControl ? 'delete' : 'compact'
     const topic = await stage.topic({ 'cleanup.policy': policy, 'segment.ms': 60_000, 'min.cleanable.dirty.ratio': 0 })

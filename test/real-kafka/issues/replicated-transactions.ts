@@ -64,7 +64,6 @@ const abortIndex = defineScene({
     'gets the second aborted record.',
   control: 'The replica is added before the transactions.',
   shape: PATIENT_LEADERS,
-  seconds: 12,
   async play(stage, isControl) {
     await stage.internalTopic('__transaction_state', [3])
     const topic = await stage.topic({ 'index.interval.bytes': 0 }, [1])
@@ -96,7 +95,6 @@ const emptyState = defineScene({
     'aborted record.',
   control: '`producer.id.expiration.ms` is a day instead of a second.',
   shape: PATIENT_LEADERS,
-  seconds: 30,
   async play(stage, isControl) {
     await stage.internalTopic('__transaction_state', [3])
     const topic = await stage.topic({}, [1, 2])
@@ -150,7 +148,6 @@ const markersEarly = defineScene({
     'with `read_committed` gets one of the two records.',
   control: 'The last coordinator fetches the commit before it is elected.',
   shape: PATIENT_LEADERS,
-  seconds: 14,
   async play(stage, isControl) {
     const log = await stage.internalTopic('__transaction_state')
     const debits = await stage.topic({}, [3])
@@ -179,7 +176,6 @@ const verifiedEarly = defineScene({
     'last stable offset stays at 0.',
   control: 'The last coordinator fetches the record before it is elected.',
   shape: PATIENT_LEADERS,
-  seconds: 10,
   async play(stage, isControl) {
     const log = await stage.internalTopic('__transaction_state')
     const topic = await stage.topic({}, [3])
@@ -209,7 +205,6 @@ const emptyMarker = defineScene({
     'becomes leader, and accepts a batch with the old epoch. Verification by the coordinator is switched off.',
   control: 'The replica is added before the cleaner runs.',
   shape: PATIENT_LEADERS,
-  seconds: 18,
   async play(stage, isControl) {
     await stage.internalTopic('__transaction_state', [3])
     const compacted = { 'cleanup.policy': 'compact', 'segment.ms': 200, 'min.cleanable.dirty.ratio': 0 }
@@ -238,7 +233,6 @@ const lastEpoch = defineScene({
     'request gets `PRODUCER_FENCED`.',
   control: 'The coordinator stays.',
   shape: PATIENT_LEADERS,
-  seconds: 6,
   async play(stage, isControl) {
     const log = await stage.internalTopic('__transaction_state')
     await stage.useTransactionVersion(1)

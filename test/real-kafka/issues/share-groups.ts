@@ -22,7 +22,6 @@ const addedPartition = defineScene({
     'of it. The consumer gets later records of the partition, but never this one.',
   control: 'The record is written after the first fetch from the new partition.',
   shape: ONE_BROKER,
-  seconds: 10,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const member = await stage.shareMember(topic)
@@ -59,7 +58,6 @@ const lostDeliveries = defineScene({
     'the consumer never got.',
   control: 'Four responses are lost.',
   shape: ONE_BROKER,
-  seconds: 12,
   async play(stage, isControl) {
     const topic = await stage.topic()
     const earliest = { 'share.auto.offset.reset': 'earliest' }
