@@ -124,7 +124,7 @@ const SCRIPTS: readonly Check[] = [
   e2e('clients', 'clients --one-each', 'java', 'python', 'go', 'kcat', 'registry'),
   e2e('libraries', 'libraries', 'python', 'go', 'registry'),
   e2e('advice', 'advice', 'java', 'python', 'go', 'namespaces', 'registry'),
-  e2e('fleet', 'fleet', 'redis', 'openssl'),
+  e2e('fleet', 'fleet --trials 120 --defect KAFKA-13790', 'redis', 'openssl'),
   e2e('browser', 'browser', 'browsers', 'registry'),
   e2e('install', 'install', 'registry'),
   e2e('runners', 'runners', 'python', 'namespaces', 'registry'),
