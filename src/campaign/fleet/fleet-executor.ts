@@ -65,6 +65,8 @@ class FleetRun implements JobListener {
   private line: Job[] = []
   /** Jobs without results, by id. */
   private readonly open = new Map<string, Job>()
+  /** Failures that the campaign may hand out again to have them shrunk, by the index of their trial. */
+  private readonly postponed = new Map<number, TrialSummary>()
   private readonly waiting: (() => void)[] = []
   private left: number
   private ahead = 0
@@ -86,15 +88,9 @@ class FleetRun implements JobListener {
     const wake = (): void => this.onTick()
     signal?.addEventListener('abort', wake)
     this.queue.open(this)
-    this.fill().catch((error: unknown) => this.onError(error))
     try {
-      while (this.isFilling || this.line.length > 0 || this.open.size > 0) {
-        if (this.error !== undefined) throw this.error.cause
-        if (signal?.aborted === true) break
-        if (this.line[0]?.results !== undefined) await this.passFirst()
-        else if (this.queue.threads === 0 && this.host.isTimeUp?.() === true) break
-        else await this.change()
-      }
+      // A postponed failure may become due only with the result of the last trial.
+      if ((await this.runJobs(signal)) && this.postponed.size > 0) await this.runJobs(signal)
       for (const { failed } of this.open.values()) if (failed !== undefined) this.host.onResult(failed)
     } finally {
       this.isFilling = false
@@ -132,6 +128,20 @@ class FleetRun implements JobListener {
     this.onTick()
   }
 
+  /** @returns false if it has ended before the campaign's jobs did */
+  private async runJobs(signal: AbortSignal | undefined): Promise<boolean> {
+    this.isFilling = true
+    this.fill().catch((error: unknown) => this.onError(error))
+    while (this.isFilling || this.line.length > 0 || this.open.size > 0) {
+      if (this.error !== undefined) throw this.error.cause
+      if (signal?.aborted === true) return false
+      if (this.line[0]?.results !== undefined) await this.passFirst()
+      else if (this.queue.threads === 0 && this.host.isTimeUp?.() === true) return false
+      else await this.change()
+    }
+    return true
+  }
+
   private change(): Promise<void> {
     return new Promise(resolve => this.waiting.push(resolve))
   }
@@ -165,7 +175,9 @@ class FleetRun implements JobListener {
       while (trials.length < size) {
         const trial = await this.host.nextJob()
         if (trial === undefined) break
-        trials.push(trial)
+        const failed = this.postponed.get(trial.index)
+        if (failed === undefined) trials.push(trial)
+        else this.shrink(trial, failed)
       }
       if (!this.isFilling) return
       if (trials.length > 0) this.line.push(this.add({ trials }))
@@ -191,19 +203,26 @@ class FleetRun implements JobListener {
     if (summaries === undefined) return
     this.line.shift()
     this.ahead -= summaries.length
-    for (const sent of summaries) {
+    for (const [at, sent] of summaries.entries()) {
       // Only the campaign knows whether a failure equals an earlier one.
-      const summary = without(sent, ['isRepeated'])
+      const found = without(sent, ['isRepeated'])
+      const summary = without(found, ['early'])
       if (this.host.isStopped?.() === true) return this.dropLine()
       if ((summary.failure ?? summary.clusterBug) === undefined) this.host.onResult(summary)
-      else if (!(await this.host.onFailure(summary))) this.host.onResult({ ...summary, isRepeated: true })
+      else if (await this.host.onFailure(found)) this.shrink(job.trials[at]!, summary)
       else {
-        this.add({ trials: job.trials.filter(({ index }) => index === summary.index), failed: summary })
-        this.host.onShrinking(summary, 0)
+        if (summary.index < (found.early?.waitsUntil ?? 0)) this.postponed.set(summary.index, summary)
+        this.host.onResult({ ...summary, isRepeated: true })
       }
     }
     this.onTick()
     await nextTurn()
+  }
+
+  private shrink(trial: CampaignJob, failed: TrialSummary): void {
+    this.postponed.delete(trial.index)
+    this.add({ trials: [trial], failed })
+    this.host.onShrinking(failed, 0)
   }
 
   /** The campaign has stopped before these trials. Failures are still shrunk. */
@@ -217,7 +236,7 @@ class FleetRun implements JobListener {
     const [shrunk] = this.read(job, packed) ?? []
     if (shrunk === undefined) return
     // The process may have died, or users' code that is not deterministic may have passed this time.
-    this.host.onResult((shrunk.failure ?? shrunk.clusterBug) === undefined ? failed : shrunk)
+    this.host.onResult((shrunk.failure ?? shrunk.clusterBug) === undefined ? failed : without(shrunk, ['early']))
   }
 
   /** @returns undefined for invalid results, whose job is then retried */

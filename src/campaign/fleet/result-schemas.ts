@@ -238,7 +238,14 @@ const failureSchema = z.object({
   cutShort: z.boolean(),
 })
 
-const summarySchema = z.object({ ...TRIAL, failure: z.optional(failureSchema), clusterBug: z.optional(failureSchema) })
+const summarySchema = z.object({
+  ...TRIAL,
+  failure: z.optional(failureSchema),
+  clusterBug: z.optional(failureSchema),
+  early: z.optional(
+    z.object({ causes: z.array(causeSchema), waitsUntil: z.optional(count), needsNoFault: z.optional(z.boolean()) }),
+  ),
+})
 
 export const foundSchema = z.object({
   token: nullOr(tokenSchema),

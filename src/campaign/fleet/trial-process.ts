@@ -21,6 +21,8 @@ const send = (message: FromProcess): void => void process.send?.(message, undefi
 let batch: TrialBatch | undefined
 let waiting: CampaignJob[] = []
 let wake = (): void => {}
+/** Of the running trial. The starter needs it to choose which failure is shrunk. */
+let early: TrialSummary['early']
 
 /** The starter runs the plan again for its report, so it needs no history. */
 function withoutHistory(failure: ShrunkFailure): ShrunkFailure {
@@ -33,10 +35,12 @@ function onResult({ failure, clusterBug, ...summary }: TrialSummary): void {
   send({
     result: {
       ...summary,
+      ...(early && { early }),
       ...(failure === undefined ? {} : { failure: withoutHistory(failure) }),
       ...(clusterBug === undefined ? {} : { clusterBug: withoutHistory(clusterBug) }),
     },
   })
+  early = undefined
 }
 
 async function hasTrial(): Promise<void> {
@@ -48,7 +52,10 @@ function runWith(options: WorkerOptions): Promise<void> {
   const text = JSON.stringify(options)
   return threadExecutor(1, pool)(options, {
     nextJob: () => hasTrial().then(() => (JSON.stringify(batch!.options) === text ? waiting.shift() : undefined)),
-    onFailure: async () => batch!.shrinks,
+    async onFailure(found) {
+      early = found.early
+      return batch!.shrinks
+    },
     onShrinking: (_job, executions) => send({ executions }),
     onResult,
   })

@@ -126,6 +126,23 @@ it('a failure whose shrinking fails is kept as it was found', async () => {
   expect(results[6]).toMatchObject({ verdict: 'invalid', failure: { executions: 0 } })
 })
 
+it.each([
+  ['the experiment that shows it too', 60, [6, 13], 13],
+  ['the trial itself if no experiment shows it in time', 10, [6, 13], 6],
+  ['the trial itself if it waits until the campaign ends', 60, [6], 6],
+])('the failure of a random trial is postponed, and %s is shrunk', async (_name, waitsUntil, failing, shrunk) => {
+  const { results } = await campaign((id, { trials, shrinks }, listener) => {
+    const summaries = trials.map(trial => {
+      const early = { causes: [], ...(trial.index === 6 && { waitsUntil }) }
+      return failing.includes(trial.index) ? { ...summaryOf(trial, shrinks), early } : { ...trial, ...valid }
+    })
+    listener.onResults(id, pack(summaries).toString('base64'), 250 * trials.length)
+  })
+  expect(results.map(({ index }) => index)).toEqual(upTo(60))
+  expect(results.filter(one => one.failure?.executions === 9).map(({ index }) => index)).toEqual([shrunk])
+  expect(results.filter(one => 'early' in one)).toEqual([])
+})
+
 describe('what comes from Redis', () => {
   const job = { index: 6, seed: 's', workload: 'produce-consume' }
   const failed = { ...failure, executions: 0 }
