@@ -1,4 +1,5 @@
 /** Defines the actions from which the story of a user's code is made. `user-story.ts` marks, joins and selects them. */
+import { faultSentence } from './fault-sentence.ts'
 import { firstEventFrom } from './events-at.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { listed } from '../../src/base/text/words.ts'
@@ -57,7 +58,8 @@ export function eventAction(
 ): Action {
   const event = timeline.events[index]!
   const isFault = event.kind === 'fault' || event.code === 'random-choice'
-  return actionAt({ code }, `${isFault ? 'Fault:' : nameOf(event.host)} ${event.text}`.trim(), { index, event })
+  const text = isFault ? faultSentence(event, timeline) : `${nameOf(event.host)} ${event.text}`.trim()
+  return actionAt({ code }, text, { index, event })
 }
 
 /** Creates an action for a step that has been worded elsewhere. */

@@ -3,9 +3,9 @@
  */
 import { faultBegunIn } from '../trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
-import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
 import { effectsOf, isRequest, LATE_US } from '../chain/effects.ts'
 import { eventsAt } from './events-at.ts'
+import { faultSentence } from './fault-sentence.ts'
 import { chainTo } from '../trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { isNotCoveredBy, stepAt, type StoryStep } from './story.ts'
@@ -34,8 +34,7 @@ export function faultStorySteps(finding: Finding, run: FaultStepsRun): StoryStep
   const faults = relevantFaults(finding, until, run).flatMap(index => {
     const event = timeline.events[index]!
     if (story.some(step => describesFault(step, event, timeline))) return []
-    const text = isHeldWrite(event, timeline) ? `At this point ${event.text}.` : `Fault: ${event.text}.`
-    return [stepAt({ code: 'event' }, text, index, event)]
+    return [stepAt({ code: 'event' }, `${faultSentence(event, timeline)}.`, index, event)]
   })
   return [...faults, ...randomFaults]
 }
@@ -129,13 +128,6 @@ export function randomFaultStorySteps(
     .slice(0, FEW_FAULTS)
     .map(({ event, index }) => stepAt({ code: 'event' }, `Fault: ${event.text}.`, index, event))
 }
-
-/**
- * Returns whether the harness has held back a write of a real process, which it does only to time a kill. Unlike the
- * faults of a plan, this has no target hosts.
- */
-const isHeldWrite = (event: TimelineEvent, { faults }: Timeline): boolean =>
-  faults.some(({ id, kind, hosts }) => id === faultBegunIn(event) && kind === HELD_WRITE && hosts.length === 0)
 
 const isProcessEnd = ({ kind, host, code, fields }: TimelineEvent, affected: string): boolean =>
   (kind === 'stopped' || (code === 'service-signalled' && fields.signal === 'SIGTERM')) && host === affected

@@ -1,6 +1,7 @@
 /**
  * Chooses the most relevant events of a run as extra steps, to fill the gaps in the checker's explanation of a failure.
  */
+import { faultSentence } from './fault-sentence.ts'
 import { partitionNameOf } from '../trace/words/phrases.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { valueAt } from '../trace/timeline/track.ts'
@@ -120,7 +121,7 @@ function stepOf(group: readonly number[], timeline: Timeline, nameOf: RelevanceC
   else if (group.length > 1) repeated = ` (${group.length} times until ${(until / 1e6).toFixed(3)} s)`
   return {
     code: 'event',
-    text: `${eventSentence(event, nameOf)}${repeated}.${whyReleased(event, timeline)}`,
+    text: `${eventSentence(event, timeline, nameOf)}${repeated}.${whyReleased(event, timeline)}`,
     time,
     event: group[0]!,
     operation: null,
@@ -136,8 +137,9 @@ function whyReleased({ code, fields, involved, time }: TimelineEvent, { hosts }:
   return gone === undefined ? '' : ` ${gone.name} is down, and has not acknowledged it as processed.`
 }
 
-function eventSentence({ kind, host, text }: TimelineEvent, nameOf: RelevanceCriteria['nameOf']): string {
+function eventSentence(event: TimelineEvent, timeline: Timeline, nameOf: RelevanceCriteria['nameOf']): string {
+  const { kind, host, text } = event
+  if (kind === 'fault') return faultSentence(event, timeline)
   const words = text.replace(/\.$/, '')
-  if (kind === 'fault') return `Fault: ${words}`
   return host === '' ? words : `${nameOf(host)} ${words}`
 }

@@ -53,5 +53,6 @@ async function main() {
   if (variant === 'ends-when-idle') idle = setTimeout(stop, 300)
 }
 
+consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
 process.on('SIGTERM', stop)
 void main()

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
+import { without } from '../../../../src/base/without.ts'
 import type { CampaignLimits } from '../../../../src/campaign/subjects/core/scheduler.ts'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
 import type { Conditions } from '../../../../src/config/conditions.ts'
@@ -246,9 +247,12 @@ describe.skipIf(process.platform === 'win32')('a sweep with conditions', LONG, (
     expect((await sweep('drops-batch', {}, named)).verdict).toBe('invalid')
   })
 
+  const ONLY_BROKEN_RECORDS = { conditions: without(ALL_OFF, ['brokenRecords']) }
+
   it('stays valid and complete when it finds a risk', async () => {
-    // This shard gets the run with broken records, and hardly any experiment.
-    const { conditions, ...summary } = await sweep('drops-batch', {}, {}, { shard: { index: 1, of: 1_000 } })
+    // This shard gets the first run of each kind, and so only one experiment.
+    const shard = { index: 0, of: 1_000 }
+    const { conditions, ...summary } = await sweep('drops-batch', ONLY_BROKEN_RECORDS, {}, { shard })
     expect(summary).toMatchObject({ verdict: 'valid', pass: { isComplete: true } })
     expect(summary.anomalies).toEqual({})
     expect(conditions!.risks).toMatchObject([{ anomaly: 'never-handled', conditions: { brokenRecords: 1 } }])
@@ -256,7 +260,7 @@ describe.skipIf(process.platform === 'win32')('a sweep with conditions', LONG, (
   })
 
   it('does not look for risks if --rounds has left experiments out', async () => {
-    const { verdict, conditions } = await sweep('drops-batch', {}, { rounds: 1 })
+    const { verdict, conditions } = await sweep('drops-batch', ONLY_BROKEN_RECORDS, { rounds: 1 })
     expect({ verdict, ...conditions }).toMatchObject({ verdict: 'valid', runs: [], risks: [] })
     expect(conditions!.notTried).toHaveProperty('brokenRecords')
   })

@@ -45,7 +45,7 @@ function project(variant: string, extraFields: string): string {
 }
 
 async function run(variant: string, extraFields: string, ...flags: readonly string[]) {
-  const commonFlags = [...CONFIG, '--seed', 'a', '--reporter', 'json']
+  const commonFlags = [...CONFIG, '--seed', 'a', '--conditions', 'none', '--reporter', 'json']
   const { code, stdout, stderr } = await trial(project(variant, extraFields), 'run', ...commonFlags, ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, ...(JSON.parse(stdout) as { passes: readonly Sweep[]; failures: readonly object[] }) }

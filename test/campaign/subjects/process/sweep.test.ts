@@ -126,7 +126,8 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(code, stderr).toBe(1)
     expect(stdout).toContain('write-not-awaited')
     // The report names only the kill as a fault, and not the holding back of the write.
-    expect(stdout.match(/(?<=Fault: |One fault: ).*/g)).toEqual(['kill before Produce copies.'])
+    expect(stdout.match(/(?<=Fault: ).*/g)).toEqual(['service-1 crashes and restarts after 50 ms.'])
+    expect(stdout).toContain('At this point the request Produce copies of service-1 has not arrived yet.')
   })
 
   it('that reject every record get the verdict unknown', GUARD, async () => {
