@@ -54,6 +54,8 @@ const SERVICE = {
 /** For a service that the test itself prepares, without the command line's TRIAL_WRITABLE. */
 const COUNTED = { ...SERVICE, isolate: { writable: [COUNTS] } }
 const AS_COMMAND = { entry: undefined, command: [process.execPath, 'main.cjs'] }
+/** A `command` must list them if it has a table that no input reaches. */
+const RESULTS = { 'table seen': {}, 'table rules': {} }
 
 /** @param more further fields of the definition, as source */
 function project(fields: object = {}, files: Readonly<Record<string, string>> = {}, more = ''): string {
@@ -256,7 +258,7 @@ def upgrade():
 
   it.each([
     ['PGlite', { postgres: true }, ['--seeds', '2', '--jobs', '2']],
-    ['a real server', { ...AS_COMMAND, postgres: { server: 'postgres' } }, ['--jobs', '1']],
+    ['a real server', { ...AS_COMMAND, postgres: { server: 'postgres' }, sinks: RESULTS }, ['--jobs', '1']],
   ])('works with Flyway on %s', { timeout: 300_000 }, async (_, fields, flags) => {
     const jars = [
       'org.flywaydb:flyway-core:10.22.0',
