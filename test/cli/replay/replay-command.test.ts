@@ -41,7 +41,10 @@ it.each(['copier', 'client'])('the name of the folder %s stands for its recordin
 it('the command at a terminal replays the failure and leads to the token that CI gets', LONG, async () => {
   const cwd = emptyFolder()
   writeFileSync(join(cwd, 'own.ts'), speakerConfig("'wrong'"))
-  writeFileSync(join(cwd, 'terminal.cjs'), 'Object.assign(process.stdout, { isTTY: true, columns: 60 })')
+  writeFileSync(
+    join(cwd, 'terminal.cjs'),
+    'Object.assign(process.stdout, { isTTY: true, columns: 60, getColorDepth: () => 1 })',
+  )
   const atTerminal = (line: string, ci = '') => paste(cwd, `CI=${ci} NODE_OPTIONS='-r ./terminal.cjs' ${line}`)
   const found = await atTerminal(`node '${MAIN}' run ${QUICK.join(' ')} --no-shrink --out kept --config own.ts`)
   const command = field('replay', found.stdout)
