@@ -36,7 +36,7 @@ channel('kafka-trial:story').subscribe(({ story, input: { finding, timeline, inp
   const isNeeded = ([at, { kind }]) => kind === 'fault' || story.some(({ event, end }) => event === at || end === at)
   const events = Object.fromEntries([...timeline.events.entries()].filter(isNeeded))
   // The evidence of a user's check may contain itself.
-  const evidence = finding.isBuiltIn ? finding.evidence : null
+  const evidence = finding.isUsers && !finding.isBuiltIn ? null : finding.evidence
   const proofs = causes.map(({ cause, proof }) => ({ cause, proof }))
   stories.push({ story, events, input: { finding: { ...finding, evidence }, inputs, causes: proofs, isMinimal } })
 })

@@ -9,8 +9,8 @@ describe('the faithful build', () => {
   const marksOf = (name: string): Record<string, number> =>
     name === 'offsets' ? { 'offset-commit-after-failover': 1 } : { 'client-retry': 5 }
   it.each(WORKLOADS.map(({ name }) => name))('is valid under %s, and things did happen', LONG, async name => {
-    // No ISR shrinks in the first four trials of `idempotent`.
-    const seeds = name === 'idempotent' ? 12 : 4
+    // In fewer trials, the ISR of some workloads never shrinks.
+    const seeds = 12
     const totals = await runTrials({
       workload: name,
       seeds,

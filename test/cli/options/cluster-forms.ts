@@ -109,7 +109,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
     acts: [
       [
         'selftest --jobs 1 --clean 1 --time 1ms --defect KIP-101',
-        { ...REPORTER_ACTS, '--clean 2': /build: 2 trials/, '--defect KIP-279': /KIP-279/ },
+        { ...REPORTER_ACTS, '--clean 2': /no defect: 2 trials/, '--defect KIP-279': /KIP-279/ },
       ],
     ],
     warns: `${CONFIG} --all`,

@@ -1,11 +1,11 @@
-/** Tests that each option of each command acts, warns or is refused. A new option needs an entry in each form. */
+/** A new option needs an entry in each form of its command. The other test files of this folder try those entries. */
 import { Command } from 'commander'
 import { afterAll, expect, it } from 'vitest'
 import { withCommonFlags } from '../../../src/cli/command-context.ts'
 import { COMMANDS } from '../../../src/cli/commands/index.ts'
 import { LONG } from '../../long.ts'
 import { removeFolders, trial } from '../run-cli.ts'
-import { flagsOf, nameOf, unmetExpectations, unmetInProcesses } from './form.ts'
+import { flagsOf, nameOf } from './form.ts'
 import { CLUSTER_FORMS } from './cluster-forms.ts'
 import { CHECK_FORMS, OUTPUT_FORM, TOOL_FORMS } from './other-forms.ts'
 import { newProject } from './project.ts'
@@ -14,13 +14,7 @@ import { RUN_FORMS } from './run-forms.ts'
 
 afterAll(removeFolders)
 
-const GROUPS = {
-  run: RUN_FORMS,
-  'replay and client': REPLAY_FORMS,
-  check: CHECK_FORMS,
-  'serve, guarantees and selftest': CLUSTER_FORMS,
-  'the other commands': [...TOOL_FORMS, OUTPUT_FORM],
-}
+const FORMS = [...RUN_FORMS, ...REPLAY_FORMS, ...CHECK_FORMS, ...CLUSTER_FORMS, ...TOOL_FORMS, OUTPUT_FORM]
 
 async function definedCommands(): Promise<Map<string, Command>> {
   const commands = new Map<string, Command>()
@@ -36,25 +30,12 @@ async function definedCommands(): Promise<Map<string, Command>> {
 it('every form of every command has an entry for each option', async () => {
   for (const [name, { options }] of await definedCommands()) {
     const defined = options.map(({ long }) => long!)
-    const forms = Object.values(GROUPS)
-      .flat()
-      .filter(({ command }) => command === name)
+    const forms = FORMS.filter(({ command }) => command === name)
     expect(forms, name).not.toEqual([])
     for (const form of forms)
       expect.soft([form, OUTPUT_FORM].flatMap(flagsOf).toSorted(), nameOf(form)).toEqual(defined.toSorted())
   }
 })
-
-for (const [name, forms] of Object.entries(GROUPS))
-  it(`the options of ${name} act, warn or are refused`, LONG, async () => {
-    expect(await unmetExpectations(forms)).toEqual([])
-  })
-
-for (const form of Object.values(GROUPS).flat())
-  for (const comparison of form.inProcesses ?? [])
-    it(`${nameOf(form)}: ${Object.keys(comparison[1]).join(' ')} acts`, LONG, async () => {
-      expect(await unmetInProcesses(comparison)).toEqual([])
-    })
 
 it('a profile causes no warning, and a flag that another one overrides does', LONG, async () => {
   const warned = async (line: string) =>

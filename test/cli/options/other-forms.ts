@@ -92,7 +92,7 @@ export const TOOL_FORMS: readonly Form[] = [
       [
         'report',
         { '--open': /^file noted.*report\.html/m },
-        { first: `replay abc --workload own ${SMALL}`, env: { BROWSER: 'node in/note.cjs' } },
+        { first: `replay abc --workload own ${SMALL}`, env: { BROWSER: 'node in/note.cjs' }, preload: 'attached.cjs' },
       ],
     ],
   },

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { portsFrom } from '../../../src/backend/served/free-ports.ts'
 import { shellWords } from '../../../src/formats/shell-words.ts'
 import { flagsFor } from '../../setup/v8-flags.ts'
-import { emptyFolder, MAIN, trial } from '../run-cli.ts'
+import { emptyFolder, MAIN, REAL_FILES, trial } from '../run-cli.ts'
 import { HANGS_AFTER_MS } from '../warm-process.ts'
 import { newProject, observe } from './project.ts'
 
@@ -47,6 +47,7 @@ export async function observeProcess(line: string, conditions: Conditions): Prom
     env: {
       ...process.env,
       ...PLAIN,
+      TRIAL_WRITABLE: REAL_FILES,
       ...Object.fromEntries(Object.entries(env).map(([name, text]) => [name, fill(text)])),
     },
     timeout: HANGS_AFTER_MS,

@@ -42,6 +42,10 @@ export const PROGRAM_FILES: Readonly<Record<string, string>> = {
     "for (const at of [0, 1, 2]) await send(at); await inject('crash?target=broker-1')",
   ),
   'jdk/bin/java': '#!/bin/sh\necho "$@" "$CLASSPATH" >> "$NOTED"',
+  // The command line does not wait for a browser, so this lets the browser end first.
+  'attached.cjs': `const processes = require('node:child_process')
+    const { spawn, spawnSync } = processes
+    processes.spawn = (program, args) => (spawnSync(program, args), spawn('true'))`,
   'threads.cjs': "let threads = 0\nprocess.on('worker', () => console.error('thread ' + ++threads))",
   // No option switches on a defect in a cluster with real clients, so this adds one to the set that brokers ask.
   'defect.cjs': `const { has } = Set.prototype

@@ -88,7 +88,8 @@ function write(folder: string, files: Readonly<Record<string, string>>): string 
 }
 
 export function newProject(): string {
-  if (inputs === undefined) {
+  // An earlier test file of this worker may have removed the folder.
+  if (inputs === undefined || !existsSync(inputs)) {
     cpSync(RELEASED, (inputs = emptyFolder()), { recursive: true })
     mkdirSync(join(inputs, 'plans'))
     cpSync('test/corpus/kip-101-truncation-to-high-watermark.trial.json', join(inputs, 'plans/kip-101.trial.json'))

@@ -110,8 +110,12 @@ export const REPLAY_FORMS: readonly Form[] = [
     'a seed',
     `replay abc --workload own ${SMALL}`,
     { ...PLAN_EFFECTS, '--configuration acks-0': /"acks":0/, '--ops 30': /"operations":.*"id":15\b.*"faults"/ },
-    SCENARIO,
+    '',
     [
+      [
+        `replay abc --workload simulated --no-report ${CONDITIONS} --faults none`,
+        { [SCENARIO]: /crashes and restarts/ },
+      ],
       comparesRuns('replay abc --workload own --faults crash --brokers 3'),
       [CLUSTER_BUG, CLUSTER_BUG_ACTS],
       [

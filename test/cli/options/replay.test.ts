@@ -1,0 +1,6 @@
+/** Tests the options of `trial replay`. */
+// @module-tag long
+import { REPLAY_FORMS } from './replay-forms.ts'
+import { testForms } from './test-forms.ts'
+
+testForms(REPLAY_FORMS.filter(({ command }) => command === 'replay'))
