@@ -27,7 +27,9 @@ async function logOf(operator: (context: ScriptContext) => Promise<void>, seeds 
       return []
     },
   })
-  const options = seeds === 1 ? one : ({ ...one, seeds, faults: ['crash', 'partition'], simTime: '3s' } as const)
+  // One of these trials meets that known issue.
+  const failing = { faults: ['crash', 'partition'], simTime: '3s', fix: ['pending-isr-overwritten'] } as const
+  const options = seeds === 1 ? one : { ...one, seeds, ...failing }
   expect(await runTrials({ workload, ...options })).toMatchObject({ valid: seeds, anomalies: {} })
   return log
 }
