@@ -9,7 +9,7 @@ import { surveyOf } from '../../src/campaign/subjects/process/run-survey.ts'
 import { lastTopics } from '../../src/trial/process/survey-last-topics.ts'
 import { SURVEY_CRASHES } from '../../src/trial/process/wait-limits.ts'
 import { asExamination } from '../../src/init/doctor/examine.ts'
-import { removeFolders, trial } from '../cli/run-cli.ts'
+import { realFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { configIn, installed, observed, program } from './projects.ts'
 import { newServiceState, serviceRecordOf } from '../service/records.ts'
@@ -106,7 +106,7 @@ it('checks the topic of a program that only prints, and says that no fault has h
 })
 
 it('ends a crash loop after a few crashes, although the service writes before each', LONG, async () => {
-  const crashes = join(installed({}), 'crashes')
+  const crashes = join(realFolder(), 'crashes')
   const cwd = installed({
     'main.js': program({
       brokers,
