@@ -1,4 +1,4 @@
-/** How scenes are checked, repeated and shared out, without a JVM. */
+/** How scenes are checked and repeated, without a JVM. */
 import { describe, expect, it } from 'vitest'
 import { SCENES } from './index.ts'
 import { runScenes } from './run-scenes.ts'

@@ -143,6 +143,25 @@ it.each([
   expect(results.filter(one => 'early' in one)).toEqual([])
 })
 
+const answerWith =
+  (fields: Readonly<Record<number, object>>): Answer =>
+  (id, { trials, shrinks }, listener) => {
+    const summaries = trials.map(trial => ({ ...summaryOf(trial, shrinks), ...fields[trial.index] }))
+    listener.onResults(id, pack(summaries).toString('base64'), 250 * trials.length)
+  }
+
+it('a postponed failure is shrunk although the campaign is given up', async () => {
+  const answer = answerWith({ 6: { early: { causes: [], waitsUntil: 60 } }, 10: { endsCampaign: true } })
+  const { results } = await campaign(answer, { onHopeless() {} })
+  expect(results.length).toBeLessThan(60)
+  expect(results[6]).toMatchObject({ failure: { executions: 9 } })
+})
+
+it('a repeated failure whose thread was lost counts once', async () => {
+  const { results } = await campaign(answerWith({ 13: { unexplained: { why: 'it died' } } }))
+  expect(results.map(({ index }) => index)).toEqual(upTo(60))
+})
+
 describe('what comes from Redis', () => {
   const job = { index: 6, seed: 's', workload: 'produce-consume' }
   const failed = { ...failure, executions: 0 }

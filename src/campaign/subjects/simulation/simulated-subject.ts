@@ -165,7 +165,7 @@ export class SimulatedSubject implements Subject<number> {
       else if (this.isScheduled(index)) return job
       else this.skip(index)
     }
-    if (scheduler.isIdle) this.postponed.expire(Infinity)
+    if (scheduler.isIdle || scheduler.isStopped) this.postponed.expire(Infinity)
     return this.postponedJob()
   }
 
@@ -204,7 +204,8 @@ export class SimulatedSubject implements Subject<number> {
       Object.assign(this.unfinished.get(index)!, { isWanted, isTraced })
       const isNew = isWanted && this.count(summary)
       // A trial that has ended before it could ask does not know that its failure is a repetition.
-      if (!isNew && summary.unexplained) this.unfinished.get(index)!.result = { ...summary, isRepeated: true }
+      if (mayShrink === undefined && !isNew && summary.unexplained)
+        this.unfinished.get(index)!.result = { ...summary, isRepeated: true }
       if (isNew && mayShrink !== undefined) this.options.onFound?.(summary)
       mayShrink?.(isNew && !this.postpone(summary))
       this.postponed.expire(index + 1)
