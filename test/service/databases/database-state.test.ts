@@ -59,7 +59,8 @@ function service(
     instances: 1,
     feeds: [{ name: 'payments', partitions: 1, value }],
     records: [3, 3],
-    sinks: {},
+    // The program's statements for SQL are never reached, so the results must be listed.
+    sinks: store === 'mongodb' ? { 'collection payments': {}, 'collection totals': {} } : {},
     ...more,
     [store]: {
       migrations,
