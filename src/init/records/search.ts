@@ -297,6 +297,8 @@ export class Search {
       this.rank(other) >= this.rank(best) && other.outcome.coverage.size >= best.outcome.coverage.size * 0.9
     let short = best
     for (const path of spareFields(best, this.wanted, this.options.fixed !== undefined)) {
+      // Without a part of the user's sample, such as the header with its reply topic, a service asks for wrong topics.
+      if (this.options.isGiven && this.options.fixed?.has(path)) continue
       if (!short.shape.has(path) || !carriesId(without(short.shape, [path, PROBE_HEADER]))) continue
       const other = yield* this.attempt(without(short.shape, [path]))
       if (isAsGood(other)) short = other
