@@ -27,7 +27,15 @@ describe('the pool of processes', LONG, () => {
   }, 120_000)
   const run = (source: string, options?: WorldOptions) => runWithDatabase(database, HELPERS + source, options)
 
-  // This comes first, because a process gets no engine of its own once the shared one has grown.
+  it('gives a trial the same digest and values, whatever earlier trials have added', async () => {
+    const source = (count: number): string => `for (const one of await open(${count}, 'begin'))
+      print(await one('select (random(), gen_random_uuid(), clock_timestamp(), txid_current(), pg_backend_pid())'))`
+    const before = [await run(source(3)), await run(source(10))]
+    expect(before[1]!.lines).toHaveLength(10)
+    await run(`await open(14, 'create temp table x as select generate_series(1, 9000); listen news')`)
+    expect([await run(source(3)), await run(source(10))]).toEqual(before)
+  })
+
   it('gives busy processes engines of their own, in which a trial has the same digest and values', async () => {
     const engines = (): number => new Set(database.forClients.map(({ memory }) => memory)).size
     const source = `await Promise.all((await open(7, 'listen news')).map(async one => {
@@ -39,19 +47,10 @@ describe('the pool of processes', LONG, () => {
     expect(new Set(before.lines).size).toBe(7)
     await database.addEngines()
     expect(engines()).toBe(3)
-    for (let turn = 0; turn < 500; turn++) database.processes.use(database.forClients[3 + (turn % 2)]!)
+    for (let turn = 0; turn < 500; turn++) void database.forClients[3 + (turn % 2)]!.memory
     await database.addEngines()
     expect(engines()).toBe(5)
     expect(await run(source)).toEqual(before)
-  })
-
-  it('gives a trial the same digest and values, whatever earlier trials have added', async () => {
-    const source = (count: number): string => `for (const one of await open(${count}, 'begin'))
-      print(await one('select (random(), gen_random_uuid(), clock_timestamp(), txid_current(), pg_backend_pid())'))`
-    const before = [await run(source(3)), await run(source(10))]
-    expect(before[1]!.lines).toHaveLength(10)
-    await run(`await open(14, 'create temp table x as select generate_series(1, 9000); listen news')`)
-    expect([await run(source(3)), await run(source(10))]).toEqual(before)
   })
 
   it.each([
