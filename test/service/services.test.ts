@@ -92,13 +92,11 @@ describe('what counts as handled', () => {
   })
 
   it('is no question to another system, which changes nothing there', LONG, async () => {
-    expect(await outcome('only-asks')).toContain(
-      'no row, output record or successful HTTP call contains the id of a record',
-    )
+    expect(await outcome('only-asks')).toContain('no record had a side effect in any trial of copier')
   })
 
   it('may be in a topic that `writes` does not name: the message says so', LONG, async () => {
-    expect(await outcome('', { writes: [] })).toMatch(/ bills\b.*`writes`/)
+    expect(await outcome('', { writes: [] })).toContain("add to `sinks`: 'topic bills': {}")
   })
 })
 
