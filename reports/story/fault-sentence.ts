@@ -6,8 +6,9 @@ import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 /** @returns the sentence without its full stop */
 export function faultSentence(event: TimelineEvent, { faults }: Timeline): string {
   // The harness holds back a write of a real process only to time a kill. Unlike a fault of a plan, that has no hosts.
-  const isHeldWrite = faults.some(
-    ({ id, kind, hosts }) => id === faultBegunIn(event) && kind === HELD_WRITE && hosts.length === 0,
-  )
+  const namesHosts = event.code === 'fault' && event.fields.hosts !== undefined
+  const isHeldWrite =
+    !namesHosts &&
+    faults.some(({ id, kind, hosts }) => id === faultBegunIn(event) && kind === HELD_WRITE && hosts.length === 0)
   return `${isHeldWrite ? 'At this point' : 'Fault:'} ${event.text.replace(/\.$/, '')}`
 }
