@@ -82,7 +82,7 @@ const FAULTY = 'half-deleted one-kind-loses stock-after-marker'
 const CORRECT = 'attempts-correct dead-letters-correct half-deleted-correct retry-topic-correct stays-pending-correct'
 const ADD_ONS = '@confluentinc/kafka-javascript@1.9.1 node-rdkafka@3.6.1'
 
-/** The counts of trials are below the scripts' defaults, so that a whole round takes less than six hours on two cores. */
+/** Most get fewer trials than their defaults, because a whole round must fit into six hours on two cores. */
 const SCRIPTS: readonly Check[] = [
   withNewSeed(script('new-seed', 'test')),
   e2e('kraft', 'campaign --share 4'),
