@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import { careless } from '../../../examples/trial.config.ts'
 import { whatBroke } from '../../../reports/story/cluster/what-broke.ts'
+import { whyLines } from '../../../reports/text/why-lines.ts'
 import { type TracedRun, traceRun } from '../../../src/replay/failure-report.ts'
 import { chainLines } from '../../../src/cli/commands/why.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
@@ -143,14 +144,10 @@ describe('the chain to what broke', () => {
       chaosMs: 3_000,
     }
     const drawn = generatePlan(trialSeed('own-28', 0), options, careless as Workload)
-    const { failure } = await checkPlan(drawn, careless as Workload, { shrinkBudget: 5 })
-    const { plan, token, finding, before, after, executions, cutShort, remaining } = failure!
-    const run = await traceRun(
-      { plan, token, finding, before, after, executions, cutShort, remaining },
-      careless as Workload,
-    )
-    const { lines } = chainOf(run)
-    expect(lines.at(-1)).toMatch(/client-3 /)
-    expect(lines.join('\n')).toMatch(/client-3 +fault: client-3 crashes/)
+    const { failure } = await checkPlan(drawn, careless as Workload, {})
+    const run = await traceRun(failure!, careless as Workload)
+    const lines = whyLines(run.model)!
+    expect(lines.filter(line => line.includes('Fault:'))).toEqual([expect.stringMatching(/Fault: writer crashes/)])
+    expect(lines.at(-1)).toMatch(/^It goes back to the fault in step/)
   })
 })
