@@ -26,15 +26,20 @@ function configProject(workload: string, mistake?: string): string {
   return cwd
 }
 
+const OF_MODULE = 'defineService({ ...IDS, generator })'
+const OF_CLIENT = "defineWorkload({ name: 'ids', clients: { async spin() { for (;;); } } })"
+
 it.each([
-  ['a module', 'defineService({ ...IDS, generator })', 'client.mjs:4'],
-  ['a client', "defineWorkload({ name: 'ids', clients: { async spin() { for (;;); } } })", 'trial.config.mjs:7'],
-])('an endless loop in %s ends the campaign, and is located', LONG, async (_, workload, place) => {
+  ['a module', OF_MODULE, 'for (;;);', 1, 'client.mjs:4'],
+  // The line of such a loop is known only after three seconds.
+  ['a module that awaits', OF_MODULE, 'for (;;) await null', 5, 'client.mjs:4'],
+  ['a client', OF_CLIENT, '', 1, 'trial.config.mjs:7'],
+])('an endless loop in %s ends the campaign, and is located', LONG, async (_, workload, loop, loopSeconds, place) => {
   const results: TrialSummary[] = []
   await runCampaign({
     generate: { ...DEFAULT_GENERATE_OPTIONS, workload: 'ids', brokers: 1 },
-    configFile: join(configProject(workload, 'for (;;);'), 'trial.config.mjs'),
-    executor: threadExecutor(1, undefined, { limits: { loopSeconds: 1 } }),
+    configFile: join(configProject(workload, loop), 'trial.config.mjs'),
+    executor: threadExecutor(1, undefined, { limits: { loopSeconds } }),
     baseSeed: 'a',
     trials: 5,
     jobs: 1,
@@ -49,14 +54,8 @@ it.each([
 })
 
 it("an endless loop in the test's own thread is located before its process ends", LONG, async () => {
-  const workload = "defineWorkload({ name: 'own', clients: { async spin() { for (;;); } } })"
-  const { stderr, code } = await runSuite(suiteProject(`await runTrials({ ...SMALL, workload: ${workload} })`))
-  expect([code, stderr]).toEqual([null, expect.stringMatching(/seed \S+ of own: your code .* still in suite.mjs:7\./)])
-})
-
-it('an endless loop that awaits is located at its own line', LONG, async () => {
-  const { stderr } = await runSuite(suiteProject(suiteOf(''), 'for (;;) await null'))
-  expect(stderr).toContain('still in client.mjs:4')
+  const { stderr, code } = await runSuite(suiteProject(`await runTrials({ ...SMALL, workload: ${OF_CLIENT} })`))
+  expect([code, stderr]).toEqual([null, expect.stringMatching(/seed \S+ of ids: your code .* still in suite.mjs:7\./)])
 })
 
 it('an endless loop in the replay of an earlier failure is located, too', LONG, async () => {

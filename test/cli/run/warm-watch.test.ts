@@ -62,43 +62,39 @@ const COLD_EDITS: readonly (readonly [ProjectFiles, string])[] = [
   ],
 ]
 
-it.each([1, COLD_EDITS.length])(
-  'sees every edit, and restarts only where it must (restarts: %i)',
-  LONG,
-  async count => {
-    const cwd = folderWith(PROJECT)
-    const flags =
-      '--watch --progress none --seeds 1 --faults none --brokers 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')
-    const child = spawn(process.execPath, [...COMPILER_FLAGS, MAIN, 'run', '--seed', '1', ...flags], {
-      cwd,
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-    onTestFinished(() => void child.kill())
-    const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-    let pid = 0
-    const after = async (files: ProjectFiles) => {
-      const before = pid
-      folderWith(files, cwd)
-      for (let line = ''; !line.startsWith('waiting for'); line = (await lines.next()).value as string)
-        pid = Number(/^pid \D*(\d+)/.exec(line)?.[1] ?? pid)
-      const { reason } = JSON.parse(readFileSync(join(cwd, 'out.jsonl'), 'utf8').split('\n')[0]!) as { reason: string }
-      return [pid === before ? 'warm' : 'cold', /<(.*?)>/.exec(reason)?.[1] ?? reason]
-    }
-    expect(await after({})).toEqual(['cold', 'p1 i1 k1 l1 m1 s1 e1'])
-    expect(await after({ 'src/kind.ts': "export const enum Kind { A = 'k2' }" })).toEqual([
-      'warm',
-      'p1 i1 k2 l1 m1 s1 e1',
-    ])
-    expect(await after({ 'src/lib.ts': "export default 'l2'" })).toEqual(['warm', 'p1 i1 k2 l2 m1 s1 e1'])
-    rmSync(join(cwd, 'src/lib.ts'))
-    expect(await after({})).toEqual(['warm', 'p1 i1 k2 l1 m1 s1 e1'])
-    expect(await after({ 'migrate.cjs': migration('m2') })).toEqual(['warm', 'p1 i1 k2 l1 m2 s1 e1'])
-    for (const [files, seen] of COLD_EDITS.slice(0, count)) expect(await after(files)).toEqual(['cold', seen])
-    child.kill('SIGINT')
-    expect(await once(child, 'exit')).toEqual([130, null])
-    expect(() => process.kill(pid, 0)).toThrow('ESRCH')
-  },
-)
+it('sees every edit, and restarts only where it must', LONG, async () => {
+  const cwd = folderWith(PROJECT)
+  const flags =
+    '--watch --progress none --seeds 1 --faults none --brokers 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')
+  const child = spawn(process.execPath, [...COMPILER_FLAGS, MAIN, 'run', '--seed', '1', ...flags], {
+    cwd,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  onTestFinished(() => void child.kill())
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+  let pid = 0
+  const after = async (files: ProjectFiles) => {
+    const before = pid
+    folderWith(files, cwd)
+    for (let line = ''; !line.startsWith('waiting for'); line = (await lines.next()).value as string)
+      pid = Number(/^pid \D*(\d+)/.exec(line)?.[1] ?? pid)
+    const { reason } = JSON.parse(readFileSync(join(cwd, 'out.jsonl'), 'utf8').split('\n')[0]!) as { reason: string }
+    return [pid === before ? 'warm' : 'cold', /<(.*?)>/.exec(reason)?.[1] ?? reason]
+  }
+  expect(await after({})).toEqual(['cold', 'p1 i1 k1 l1 m1 s1 e1'])
+  expect(await after({ 'src/kind.ts': "export const enum Kind { A = 'k2' }" })).toEqual([
+    'warm',
+    'p1 i1 k2 l1 m1 s1 e1',
+  ])
+  expect(await after({ 'src/lib.ts': "export default 'l2'" })).toEqual(['warm', 'p1 i1 k2 l2 m1 s1 e1'])
+  rmSync(join(cwd, 'src/lib.ts'))
+  expect(await after({})).toEqual(['warm', 'p1 i1 k2 l1 m1 s1 e1'])
+  expect(await after({ 'migrate.cjs': migration('m2') })).toEqual(['warm', 'p1 i1 k2 l1 m2 s1 e1'])
+  for (const [files, seen] of COLD_EDITS) expect(await after(files)).toEqual(['cold', seen])
+  child.kill('SIGINT')
+  expect(await once(child, 'exit')).toEqual([130, null])
+  expect(() => process.kill(pid, 0)).toThrow('ESRCH')
+})
 
 it('ignores the output of a run, swap files, and sources that a build step has written again', () => {
   const folder = folderWith({ 'corpus.json': '1', 'generated.py': 'same', 'app.py': 'old' })
