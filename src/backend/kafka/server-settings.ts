@@ -27,10 +27,16 @@ export const listenersOf = ({ roles }: ServerSpec, ports: readonly number[]): Li
 /** Kafka refuses less than 1 MiB, so each topic gets its size as it is created (topic-creation.ts). */
 const SET_FOR_EACH_TOPIC = ['log.segment.bytes']
 
+const MAX_INT = 2 ** 31 - 1
+
 const ALWAYS: Settings = {
-  // Plans have shorter timeouts than Kafka lets groups have by default.
+  // Plans have shorter and longer timeouts than Kafka lets groups have by default.
+  'group.consumer.max.session.timeout.ms': MAX_INT,
+  'group.consumer.max.heartbeat.interval.ms': MAX_INT,
   'group.consumer.min.session.timeout.ms': 1,
   'group.consumer.min.heartbeat.interval.ms': 1,
+  'group.share.max.session.timeout.ms': MAX_INT,
+  'group.share.max.heartbeat.interval.ms': MAX_INT,
   'group.share.min.session.timeout.ms': 1,
   'group.share.min.heartbeat.interval.ms': 1,
   'group.share.min.record.lock.duration.ms': 1_000,

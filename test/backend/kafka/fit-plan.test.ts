@@ -4,6 +4,7 @@ import { fitToKafka, KAFKA_CAPABILITIES, stretchOf } from '../../../src/backend/
 import { bytesOf, clientIdOf, replacePorts, requestOf } from '../../../src/backend/kafka/relayed-frames.ts'
 import { listenersOf, settingsOf } from '../../../src/backend/kafka/server-settings.ts'
 import { fitCreation, LearnedPlacement } from '../../../src/backend/kafka/topic-creation.ts'
+import { BROKER_CONFIGS } from '../../../src/config/settings/broker-configs.ts'
 import { CHUNK, type Frame } from '../../../src/simulator/api/network.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { definitionOf } from '../../../src/nemesis/fault.ts'
@@ -72,6 +73,21 @@ describe('a plan that fits Kafka', () => {
       expect(broken).toEqual([])
       expect(settings['listeners']).toMatch(/^PLAINTEXT:\/\/127\.0\.0\.1:2(?:,CONTROLLER:\/\/127\.0\.0\.1:4)?$/)
     }
+  })
+
+  it.each([1, 100])('keeps the times of groups within the bounds of a server if they grow by %i', stretch => {
+    const maxima = [...BROKER_CONFIGS.keys()].filter(name => /^group\.(?:consumer|share)\.max\..*\.ms$/.test(name))
+    const outside = PLANS.flatMap(plan => {
+      const { cluster } = fitToKafka(plan, stretch * stretchOf(plan))
+      const settings = settingsOf(cluster, cluster.servers[0]!, () => [])
+      const valueOf = (name: string) => Number(settings[name] ?? BROKER_CONFIGS.get(name)!.standard)
+      return maxima.filter(max => {
+        const [min, value] = ['.min.', '.'].map(part => valueOf(max.replace('.max.', part)))
+        return !(min! <= value! && value! <= valueOf(max))
+      })
+    })
+    expect(maxima).toContain('group.consumer.max.heartbeat.interval.ms')
+    expect([...new Set(outside)]).toEqual([])
   })
 })
 
