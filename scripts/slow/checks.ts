@@ -75,6 +75,8 @@ const withNewSeed = (check: Check): Check => ({ ...check, hasNewSeed: true })
 const database = (store: Need): Check => e2e(store, `stores --store ${store} --seeds 8 --repeats 3`, store, 'registry')
 const language = (name: string, need: Need): Check =>
   e2e(name, `languages --repeats 1 --rounds 8 --no-limits --only ${name}`, need, 'namespaces', 'registry')
+const onRealBrokers = (part: string, ...flags: string[]): Check =>
+  e2e(`real-brokers-${part}`, ['kafka --parts', part, ...flags].join(' '), 'java', 'registry')
 
 // All programs would take hours as real processes.
 const STATE = 'state --runtime command --parallel 2'
@@ -116,7 +118,11 @@ const SCRIPTS: readonly Check[] = [
   withNewSeed(
     e2e('librdkafka-native', `librdkafka --parts native --programs 60 --only ${ADD_ONS}`, 'librdkafka', 'registry'),
   ),
-  e2e('real-brokers', 'kafka --row acks-1,acks-all-min-1 --seeds 2', 'java', 'registry'),
+  onRealBrokers('witnesses', '--row acks-1'),
+  onRealBrokers('defect'),
+  onRealBrokers('billing'),
+  onRealBrokers('campaign', '--seeds 2'),
+  onRealBrokers('signals'),
   e2e('cluster', 'cluster', 'java', 'registry'),
   script('reproducers', 'reproduce', 'java', 'registry'),
   script('conformance', 'conform --conversations 90', 'java', 'registry'),
