@@ -141,6 +141,7 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
   ],
   'former-member-commits': [harm(onWrongResponse, ['vanished-offset', 'fenced-commit', 'duplicate-output'])],
   'offsets-by-name': [harm(onRecords, ['missing-output'])],
+  'heartbeat-omits-partitions': [harm(onWrongResponse, ['double-ownership', 'overlapping-ownership'])],
   'withdrawn-partitions-taken': [harm(onWrongResponse, ['double-ownership', 'overlapping-ownership', 'fenced-commit'])],
   'abort-index-hides-next': [
     harm(onAbortedRecords, [

@@ -4,8 +4,8 @@
  */
 import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { isUnawareOfSuccessor } from '../deposed-leaders.ts'
-import { type Detection, type Detectors, keyOf } from '../detector.ts'
-import { GroupPreconditions } from './group-preconditions.ts'
+import { type Detection, type Detectors, keyOf, type Until } from '../detector.ts'
+import { assignedKey, GroupPreconditions } from './group-preconditions.ts'
 import { joinDetectors, onlyIf } from '../join-detectors.ts'
 import type { ClusterObservations } from '../observed-cluster.ts'
 import type { PartitionRegistrations } from '../partition-registrations.ts'
@@ -18,6 +18,7 @@ export function groupMechanisms(cluster: ClusterObservations): Detectors {
     known.detectors,
     staticMembers(known, cluster),
     commitsAndAssignments(known, registrations),
+    omittedPartitions(registrations),
     laggingCoordinators(known, cluster),
     offlineCoordinators(),
   )
@@ -71,10 +72,7 @@ function commitsAndAssignments(known: GroupPreconditions, registrations: Partiti
       event => known.withdrawnOf(event).length > 0,
       (event, client) => ({
         issue: 'withdrawn-partitions-taken',
-        until: {
-          'client-rebalance': ({ change }, node) => node === client && change !== 'assigned',
-          'process-stopped': (_event, node) => node === client,
-        },
+        until: untilRevokedBy(client),
         keys: [groupKey(event.groupId), ...known.withdrawnOf(event)],
         text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
       }),
@@ -82,6 +80,46 @@ function commitsAndAssignments(known: GroupPreconditions, registrations: Partiti
     'client-offset-by-name': offsetsByName(registrations),
   }
 }
+
+/** A coordinator takes partitions from a member because a heartbeat lacked them, although the member has them. */
+function omittedPartitions(registrations: PartitionRegistrations): Detectors {
+  /** By member: the partitions that it has taken over last. */
+  const taken = new Map<string, readonly string[]>()
+  const omissions = new Map<string, { readonly client: string; readonly time: number; readonly keys: string[] }>()
+  return {
+    'client-rebalance': ({ memberId, change, partitions }) => {
+      omissions.delete(memberId)
+      taken.set(memberId, change === 'assigned' ? partitions.map(keyOf) : [])
+    },
+    'client-omitted-partitions': ({ memberId, partitions }, client, time) => {
+      const keys = partitions.map(keyOf).filter(key => taken.get(memberId)?.includes(key))
+      // A heartbeat that has failed may still arrive.
+      if (!omissions.has(memberId)) omissions.set(memberId, { client, time, keys })
+    },
+    'member-assigned': ({ groupId, memberId, epoch, partitions, releasing }) => {
+      const omission = omissions.get(memberId)
+      if (omission === undefined || epoch < 0) return undefined
+      const { client, time, keys } = omission
+      const kept = [...partitions, ...releasing].map(name => assignedKey(name, registrations))
+      const lost = keys.filter(key => !kept.includes(key))
+      if (lost.length === 0) return undefined
+      omissions.set(memberId, { ...omission, keys: keys.filter(key => kept.includes(key)) })
+      return {
+        issue: 'heartbeat-omits-partitions',
+        node: client,
+        since: time,
+        until: untilRevokedBy(client),
+        keys: [groupKey(groupId), ...lost],
+        text: `has sent group ${groupId} a list of its partitions that lacks those which it is taking over,`,
+      }
+    },
+  }
+}
+
+const untilRevokedBy = (client: string): Until => ({
+  'client-rebalance': ({ change }, node) => node === client && change !== 'assigned',
+  'process-stopped': (_event, node) => node === client,
+})
 
 function laggingCoordinators(known: GroupPreconditions, cluster: ClusterObservations): Detectors {
   return {

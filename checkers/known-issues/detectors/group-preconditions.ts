@@ -142,8 +142,7 @@ export class GroupPreconditions {
     if (epoch < 0 && group.state !== undefined) group.state = { ...group.state, members: group.state.members - 1 }
     for (const name of this.assigned.get(memberId) ?? []) {
       if (partitions.includes(name)) continue
-      const dash = name.lastIndexOf('-')
-      const key = this.registrations.keyById(name.slice(0, dash), Number(name.slice(dash + 1)))
+      const key = assignedKey(name, this.registrations)
       if (key !== undefined) this.withdrawn.add(`${memberId} ${key}`)
     }
     this.assigned.set(memberId, partitions)
@@ -156,6 +155,12 @@ export class GroupPreconditions {
     if (group === undefined) groups.set(groupId, (group = { rebalancedAt: -1, joined: [], replaced: [] }))
     return group
   }
+}
+
+/** A KIP-848 coordinator names a partition `topicId-index`. */
+export function assignedKey(name: string, registrations: PartitionRegistrations): string | undefined {
+  const dash = name.lastIndexOf('-')
+  return registrations.keyById(name.slice(0, dash), Number(name.slice(dash + 1)))
 }
 
 function isRebalance(state: string): boolean {

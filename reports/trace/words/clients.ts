@@ -143,6 +143,12 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     unlisted(() => `gets offset ${event.offset} of ${partitionNameOf(event)} from its library`),
   'client-offset-by-name': event =>
     unlisted(() => `uses offset ${event.offset} of ${partitionNameOf(event)} by the name of its topic`),
+  'client-omitted-partitions': ({ groupId, partitions }) => ({
+    kind: 'group',
+    weight: 2,
+    text: `tells group ${shown(groupId)} its partitions without ${partitionList(partitions)}, which it is taking over`,
+    label: 'omits new partitions',
+  }),
   'client-took-withdrawn': ({ groupId, partitions }) => ({
     kind: 'group',
     weight: 2,

@@ -85,6 +85,7 @@ const FIX_COSTS: Readonly<Record<KnownIssueId, FixCost>> = {
   'late-commit-wins': NOTHING,
   'offsets-by-name': NOTHING,
   'withdrawn-partitions-taken': NOTHING,
+  'heartbeat-omits-partitions': NOTHING,
   'abort-index-hides-next': NOTHING,
   'empty-marker-forgets-epoch': NOTHING,
   'late-initialization-resets': NOTHING,

@@ -534,6 +534,23 @@ const issues = [
     },
   },
   {
+    id: 'heartbeat-omits-partitions',
+    only: 'kraft',
+    area: 'groups',
+    symptom: 'A member gets a partition while `onPartitionsAssigned` still runs for it in another member.',
+    mechanism:
+      'After a failed heartbeat, a KIP-848 consumer lists its partitions again. The list lacks those for which ' +
+      '`onPartitionsAssigned` is running. If the coordinator wants them back, it takes the list for their revocation.',
+    notes: 'The first member calls `onPartitionsRevoked` only when the second may have read from the partition.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/AbstractMembershipManager.java',
+    methods: ['AbstractMembershipManager#revokeAndAssign'],
+    plans: ['known-heartbeat-omits-partitions'],
+    upstream: {
+      status: 'not-found',
+      searched: 'KIP-848 heartbeat after an error, owned partitions during onPartitionsAssigned, two members',
+    },
+  },
+  {
     id: 'abort-index-hides-next',
     area: 'transactions',
     symptom: 'Consumers with `read_committed` get aborted records from a new leader.',

@@ -287,6 +287,23 @@ verifies(
   [ledIn(0), assigned()],
 )
 
+const ofMember = { groupId: 'billing', memberId: 'a', partitions: [WHERE] }
+const listened = (change: 'assigned' | 'revoked'): Observation => ({
+  kind: 'client-rebalance',
+  ...ofMember,
+  generationId: 1,
+  change,
+})
+const omits: Observation = { kind: 'client-omitted-partitions', ...ofMember }
+verifies(
+  'heartbeat-omits-partitions',
+  assigned(),
+  [ledIn(0), assigned('id-0'), listened('assigned'), omits],
+  [ledIn(0), assigned('id-0'), listened('assigned')],
+  [ledIn(0), assigned('id-0'), omits],
+  [ledIn(0), assigned('id-0'), listened('assigned'), omits, listened('revoked')],
+)
+
 const sessionExpires = { ...assigned(), epoch: -1 } as Observation
 verifies(
   'former-member-commits',

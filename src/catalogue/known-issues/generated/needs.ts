@@ -356,6 +356,23 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
       "double-ownership"
     ]
   },
+  "heartbeat-omits-partitions": {
+    "settings": [
+      {
+        "name": "group.protocol",
+        "value": "consumer",
+        "standard": "classic"
+      }
+    ],
+    "actions": [
+      "move-leader"
+    ],
+    "hasShortTimeouts": true,
+    "plan": "known-heartbeat-omits-partitions",
+    "anomalies": [
+      "overlapping-ownership"
+    ]
+  },
   "abort-index-hides-next": {
     "settings": [
       {

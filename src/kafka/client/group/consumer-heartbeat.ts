@@ -160,7 +160,7 @@ export class ConsumerHeartbeat {
       subscribedTopicNames: changed('topics', topics.join()) ? topics : null,
       subscribedTopicRegex: changed('regex', regex) ? (regex ?? '') : null,
       serverAssignor: all ? config.groupRemoteAssignor : null,
-      topicPartitions: changed('owned', ownedKey) ? owned.topics : null,
+      topicPartitions: changed('owned', ownedKey) ? member.listOwned() : null,
     }
     if (!isLeaving) this.sent = { topics: topics.join(), regex, owned: ownedKey, timeout }
     const purpose = isLeaving ? 'leave-group' : all ? 'join-group' : 'heartbeat'

@@ -59,6 +59,8 @@ export class ConsumerMembership implements GroupMembership {
   private target: LocalAssignment = NO_ASSIGNMENT
   /** The assignment being reconciled, even if a newer one has arrived. */
   private begun: ResolvedAssignment | undefined = undefined
+  /** The partitions for which `onPartitionsAssigned` is running. */
+  private added: readonly TopicPartition[] = []
   private readonly heartbeat: ConsumerHeartbeat
   private readonly names: AssignedTopicNames
   /** The last member epoch that the coordinator gave; it outlasts the membership. -1: none yet. */
@@ -170,6 +172,16 @@ export class ConsumerMembership implements GroupMembership {
     this.heartbeat.close()
   }
 
+  /** Known issue heartbeat-omits-partitions: new partitions are listed only after `onPartitionsAssigned`. */
+  listOwned(): LocalAssignment['topics'] {
+    const { coordinator, env } = this.context
+    const { added, begun, memberId, owned } = this
+    if (begun === undefined || added.length === 0) return owned.topics
+    if (env.fixes.has('heartbeat-omits-partitions')) return begun.topics
+    env.observe({ kind: 'client-omitted-partitions', groupId: coordinator.groupId, memberId, partitions: added })
+    return owned.topics
+  }
+
   /** The heartbeat just sent included the acknowledgement, if one was due. */
   heartbeatSent(): void {
     if (this.state === 'acknowledging') this.compareWithTarget()
@@ -263,6 +275,7 @@ export class ConsumerMembership implements GroupMembership {
 
   private endReconciliation(): void {
     this.begun = undefined
+    this.added = []
     this.commitBefore = undefined
     this.reconcileUntil = undefined
   }
@@ -291,7 +304,8 @@ export class ConsumerMembership implements GroupMembership {
     this.names.retain(assigned)
     this.context.autoCommit.restart()
     this.observe('assigned', assigned)
-    yield* completeCallback(this.wanted.listener.onPartitionsAssigned?.(without(assigned, before)))
+    this.added = without(assigned, before)
+    yield* completeCallback(this.wanted.listener.onPartitionsAssigned?.(this.added))
     if (this.state !== 'reconciling' || this.joins !== joins) return env.now()
     this.acknowledge(begun)
     return Infinity

@@ -228,6 +228,13 @@ export type ClientObservation =
       /** The number of transaction markers and aborted records directly before it. */
       readonly hiddenBefore?: number
     }
+  /** A KIP-848 member sends a list of its partitions that lacks these, for which `onPartitionsAssigned` is running. */
+  | {
+      readonly kind: 'client-omitted-partitions'
+      readonly groupId: string
+      readonly memberId: string
+      readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
+    }
   /** A KIP-848 member takes over partitions that its newest assignment no longer has. */
   | {
       readonly kind: 'client-took-withdrawn'
