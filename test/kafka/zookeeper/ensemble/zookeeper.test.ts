@@ -1,6 +1,7 @@
 /** ZooKeeper by itself, step by step: operations, sessions, watches, synchronization and disks. */
 import { describe, expect, it } from 'vitest'
 import { ZkKey } from '../../../../src/kafka/protocol/zookeeper/keys.ts'
+import { ColumnarTrace } from '../../../../src/simulator/trace/columnar-trace.ts'
 import { create, Ensemble, read, setData } from './ensemble.ts'
 
 describe('operations', () => {
@@ -87,6 +88,27 @@ describe('a session', () => {
     heal()
     expect(owner.call(read('exists', '/')).code).toBe('SESSIONEXPIRED')
     expect(owner.states).toEqual(['connected', 'connecting', 'expired'])
+  })
+
+  it('gets no response to a read while its expiry is not committed', () => {
+    const trace = new ColumnarTrace()
+    const ensemble = new Ensemble(3, { trace })
+    ensemble.connect()
+    const { leader } = ensemble
+    const owner = ensemble.connect([leader])
+    const filter = { from: [owner.host], to: [leader], apiKeys: [ZkKey.ZkRead], isResponse: false }
+    const release = ensemble.simulation.network.holdNext(filter)
+    owner.session.submit(read('exists', '/'))
+    ensemble.simulation.machine(owner.host).pause()
+    ensemble.run(1_000)
+    ensemble.cut(leader)
+    ensemble.next('zk-session-expired')
+    release()
+    ensemble.run(1_500)
+    const reads = Array.from({ length: trace.length }, (_, row) => trace.at(row)).filter(
+      one => one.type === 'frame' && one.frame.apiKey === ZkKey.ZkRead,
+    )
+    expect(new Set(reads.map(({ from }) => from))).toEqual(new Set([owner.host]))
   })
 
   it('takes its ephemeral znodes along when it is closed, and closes without a server too', () => {

@@ -119,6 +119,8 @@ export class ClientService {
   private receive(client: Client, frame: ZkRequestFrame, quorum: LeaderChannel): void {
     const { sessionId, waiting } = client
     quorum.touch(sessionId)
+    // The leader has proposed the end of the session. Reads wait behind that write, whose commit closes the connection.
+    if (!isWrite(frame) && quorum.check(sessionId) === 'SESSIONEXPIRED') return
     if (waiting.length === 0 && !isWrite(frame)) return this.answerLocally(client, frame)
     waiting.push(frame)
     const xid = frame.correlationId
@@ -137,11 +139,10 @@ export class ClientService {
 
   private answerLocally(client: Client, frame: ZkRequestFrame): void {
     const { tree } = this.database
-    const code = this.quorum?.check(client.sessionId) ?? 'OK'
-    if (code === 'SESSIONMOVED') return this.drop(client)
+    if (this.quorum?.check(client.sessionId) === 'SESSIONMOVED') return this.drop(client)
     if (frame.apiKey === ZkKey.ZkPing) sendResponse(client.connection, ZkKey.ZkPing, NOTHING)
     else if (frame.apiKey === ZkKey.ZkRead) {
-      const response = code === 'OK' ? tree.read(frame.body) : { code }
+      const response = tree.read(frame.body)
       if (frame.body.watch) client.watches.add(frame.body, response.code)
       this.reply(client, frame.apiKey, frame.correlationId, response)
     } else if (frame.apiKey === ZkKey.ZkSetWatches) {
