@@ -22,11 +22,7 @@ for (const { name, note, plan, expect: expected } of plans) {
   const workload = findWorkload(plan.workload)!
   let digests: object | undefined
 
-  it(`${name}: ${note ?? 'no note'}`, async () => {
-    expect(expectationOf(await runAttributed(plan, workload, {}))).toEqual(expected)
-  })
-
-  it(`${name} is explained alike when its texts are reworded`, async () => {
+  it(`${name} gives its verdict, and is explained alike in other words: ${note ?? 'no note'}`, async () => {
     const trace = new ColumnarTrace()
     const result = await runAttributed(plan, workload, { trace })
     digests = result.digests
