@@ -46,9 +46,6 @@ export class TransactionPreconditions {
     'became-follower': (event, node) => this.resign(event, node),
     'replica-offline': (event, node) => this.resign(event, node),
     'log-deleted': (event, node) => this.resign(event, node),
-    'controlled-shutdown': (_event, node) => {
-      for (const partition of this.leaderEpochs.keys()) this.resign({ topic: TRANSACTION_TOPIC, partition }, node)
-    },
     'log-append': ({ topic, batch }, _node, time) => {
       if (topic === TRANSACTION_TOPIC) this.firstClockOffsetMs ??= batch.maxTimestamp - usToMs(time)
     },

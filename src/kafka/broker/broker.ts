@@ -233,6 +233,7 @@ export class Broker implements PartitionHost, ManagedBroker {
 
   stopServing(): void {
     this.isServing = false
+    this.transactions.shutdown()
     this.fetchers.shutdown()
     this.replicas.close()
   }

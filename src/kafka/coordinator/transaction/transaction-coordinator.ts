@@ -108,6 +108,10 @@ export class TransactionCoordinator implements ElectedCoordinator {
 
   onMetadata(): void {}
 
+  shutdown(): void {
+    this.states.shutdown()
+  }
+
   /** Continues transactions that a previous coordinator has decided. Their markers may or may not have been written. */
   private resume(prepared: readonly Coordinated[]): void {
     for (const { coordinatorEpoch, metadata } of prepared) {

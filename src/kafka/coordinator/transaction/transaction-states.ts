@@ -40,6 +40,7 @@ export class TransactionStates {
   private readonly led = new Map<number, LedPartition>()
   /** The epochs in which each partition is being loaded, in ascending order, each with the end of its load. */
   private readonly loading = new Map<number, Map<number, Turn>>()
+  private isShutDown = false
 
   constructor(env: Env, o: TransactionWriterOptions) {
     this.env = env
@@ -201,7 +202,7 @@ export class TransactionStates {
     previous: Turn | undefined,
     onLoaded: (prepared: readonly Coordinated[]) => void,
   ): Task<void> {
-    const isCurrent = (): boolean => this.loading.get(partition)?.has(coordinatorEpoch) === true
+    const isCurrent = (): boolean => !this.isShutDown && this.loading.get(partition)?.has(coordinatorEpoch) === true
     const loaded = yield* loadTransactions(this.env, this.o, partition, this.epochLimit, isCurrent)
     const { ids, offsets, lastOffset } = loaded
     if (previous !== undefined && isCurrent()) yield* previous.wait()
@@ -274,6 +275,11 @@ export class TransactionStates {
       partition,
       coordinatorEpoch: led.coordinatorEpoch,
     })
+  }
+
+  /** Kafka stops its loads before it closes the logs (TransactionStateManager#shutdown). */
+  shutdown(): void {
+    this.isShutDown = true
   }
 
   /** Includes older epochs: under a fix, their loads may have ended without a state. */

@@ -138,6 +138,14 @@ describe.each([1, 2] as const)('a coordinator of version %i', version => {
     f.coordinator.onResignation(PARTITION, 8)
     expect(nameOf(f.init())).toBe('NOT_COORDINATOR')
   })
+
+  it('uses nothing of a load that its shutdown has cut short', () => {
+    const f = new CoordinatorFixture(version)
+    f.coordinator.onElection(PARTITION, 7)
+    f.coordinator.shutdown()
+    f.env.settle()
+    expect(nameOf(f.peek())).toBe('COORDINATOR_LOAD_IN_PROGRESS')
+  })
 })
 
 describe('a transaction that takes too long', () => {
