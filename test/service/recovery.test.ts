@@ -206,6 +206,7 @@ describe('a simulated service', () => {
     ['a circuit breaker that makes dead letters', CONSUMER, { OPEN_MS: '120000' }, 2],
     // The trial waits for their timers, so no record is still refused at its end.
     ['dead letters that it sends again later', CONSUMER, { OPEN_MS: '30000', REDRIVE_MS: '200000' }, 0],
+    ['dead letters that it sends again with new steps', CONSUMER, { OPEN_MS: '30000', REDRIVES: '1' }, 1],
     ['a rate limiter', SERVER, { EVERY_MS: '200', OPEN_MS: '30000' }, 1],
     ['a longer `recoveryMs`', { ...SERVER, recoveryMs: 600_000 }, { OPEN_MS: '500000' }, 1],
     ['new steps that it also refuses without faults', SERVER, { OPEN_MS: '30000', LAST_ID: '1000013' }, 2],

@@ -5,7 +5,7 @@
 // With TENANTS it refuses only the steps of the tenant whose step has failed.
 // With DROPS it accepts steps again after a failure, but no longer sends them.
 // With KEEPS it accepts the step that has failed, and sends it only with the next one.
-// With REDRIVE_MS it sends each dead letter to `shipped` after that time.
+// With REDRIVE_MS it sends each dead letter to `shipped` after that time, and with REDRIVES after its next success.
 const { createServer } = require('node:http')
 const { text } = require('node:stream/consumers')
 const { Kafka, logLevel } = require('kafkajs')
@@ -16,6 +16,7 @@ const producer = kafka.producer({ retry: { retries: 0 } })
 const patient = kafka.producer({ retry: { retries: 100, maxRetryTime: 1000 } })
 const openUntil = new Map()
 const kept = []
+const parked = []
 let limitedUntil = 0
 
 async function forward(value) {
@@ -50,8 +51,12 @@ const server = createServer(async (request, response) => {
 
 async function eachMessage({ message: { value } }) {
   const sendTo = topic => patient.send({ topic, messages: [{ key: 'all', value }] })
-  if ((await forward(value)) === 202) return
+  if ((await forward(value)) === 202) {
+    for (const send of parked.splice(0)) await send('shipped')
+    return
+  }
   await sendTo('parked')
+  if (process.env.REDRIVES) parked.push(sendTo)
   if (process.env.REDRIVE_MS) setTimeout(sendTo, Number(process.env.REDRIVE_MS), 'shipped')
 }
 
