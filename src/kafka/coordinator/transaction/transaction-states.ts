@@ -277,7 +277,10 @@ export class TransactionStates {
     })
   }
 
-  /** Kafka stops its loads before it closes the logs (TransactionStateManager#shutdown). */
+  /**
+   * Kafka lets a load finish before it closes the logs (TransactionCoordinator#shutdown), so no partial state results.
+   * Unlike Kafka, this abandons the load. The next coordinator sends the markers that are missing.
+   */
   shutdown(): void {
     this.isShutDown = true
   }
