@@ -7,8 +7,8 @@
  *
  * Some detectors still take a part of their precondition from that report, so a bug in that part could be attributed to
  * their issue. This concerns `KAFKA-14034`, `ZOOKEEPER-4785`, `last-replica-standing`, `unconditional-znode-write`,
- * `stale-topic-config`, `lost-deliveries-count`, `watermark-waits-for-write`, the failed index writes, and deposed
- * leaders in ZooKeeper mode.
+ * `stale-topic-config`, `lost-deliveries-count`, `watermark-waits-for-write`, `heartbeat-omits-partitions`, the failed
+ * index writes, and deposed leaders in ZooKeeper mode.
  */
 import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { KnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'

@@ -93,8 +93,9 @@ function omittedPartitions(registrations: PartitionRegistrations): Detectors {
     },
     'client-omitted-partitions': ({ memberId, partitions }, client, time) => {
       const keys = partitions.map(keyOf).filter(key => taken.get(memberId)?.includes(key))
+      if (keys.length === 0) omissions.delete(memberId)
       // A heartbeat that has failed may still arrive.
-      if (!omissions.has(memberId)) omissions.set(memberId, { client, time, keys })
+      else if (!omissions.has(memberId)) omissions.set(memberId, { client, time, keys })
     },
     'member-assigned': ({ groupId, memberId, epoch, partitions, releasing }) => {
       const omission = omissions.get(memberId)

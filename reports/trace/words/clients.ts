@@ -146,8 +146,11 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
   'client-omitted-partitions': ({ groupId, partitions }) => ({
     kind: 'group',
     weight: 2,
-    text: `tells group ${shown(groupId)} its partitions without ${partitionList(partitions)}, which it is taking over`,
-    label: 'omits new partitions',
+    text:
+      partitions.length === 0
+        ? `sends group ${shown(groupId)} a complete list of its partitions`
+        : `sends group ${shown(groupId)} a list without ${partitionList(partitions)}, which it is taking over`,
+    label: 'lists its partitions',
   }),
   'client-took-withdrawn': ({ groupId, partitions }) => ({
     kind: 'group',

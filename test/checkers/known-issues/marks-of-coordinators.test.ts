@@ -302,7 +302,13 @@ verifies(
   [ledIn(0), assigned('id-0'), listened('assigned')],
   [ledIn(0), assigned('id-0'), omits],
   [ledIn(0), assigned('id-0'), listened('assigned'), omits, listened('revoked')],
+  [ledIn(0), assigned('id-0'), listened('assigned'), omits, { ...omits, partitions: [] }],
 )
+
+it('heartbeat-omits-partitions needs a coordinator that no longer waits for the partition', () => {
+  const asked = { ...assigned(), releasing: ['id-0'] } as Observation
+  expect(seeing([ledIn(0), assigned('id-0'), listened('assigned'), omits, asked]).seen.list).toEqual([])
+})
 
 const sessionExpires = { ...assigned(), epoch: -1 } as Observation
 verifies(

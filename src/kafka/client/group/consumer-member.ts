@@ -61,6 +61,8 @@ export class ConsumerMembership implements GroupMembership {
   private begun: ResolvedAssignment | undefined = undefined
   /** The partitions for which `onPartitionsAssigned` is running. */
   private added: readonly TopicPartition[] = []
+  /** Whether the last list of partitions in a heartbeat has lacked any. */
+  private hasOmitted = false
   private readonly heartbeat: ConsumerHeartbeat
   private readonly names: AssignedTopicNames
   /** The last member epoch that the coordinator gave; it outlasts the membership. -1: none yet. */
@@ -176,9 +178,10 @@ export class ConsumerMembership implements GroupMembership {
   listOwned(): LocalAssignment['topics'] {
     const { coordinator, env } = this.context
     const { added, begun, memberId, owned } = this
-    if (begun === undefined || added.length === 0) return owned.topics
-    if (env.fixes.has('heartbeat-omits-partitions')) return begun.topics
-    env.observe({ kind: 'client-omitted-partitions', groupId: coordinator.groupId, memberId, partitions: added })
+    if (begun !== undefined && added.length > 0 && env.fixes.has('heartbeat-omits-partitions')) return begun.topics
+    if (added.length > 0 || this.hasOmitted)
+      env.observe({ kind: 'client-omitted-partitions', groupId: coordinator.groupId, memberId, partitions: added })
+    this.hasOmitted = added.length > 0
     return owned.topics
   }
 

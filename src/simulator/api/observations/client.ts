@@ -228,7 +228,10 @@ export type ClientObservation =
       /** The number of transaction markers and aborted records directly before it. */
       readonly hiddenBefore?: number
     }
-  /** A KIP-848 member sends a list of its partitions that lacks these, for which `onPartitionsAssigned` is running. */
+  /**
+   * A KIP-848 member sends a list of its partitions that lacks these, for which `onPartitionsAssigned` is running. Its
+   * next complete list is published too, without partitions.
+   */
   | {
       readonly kind: 'client-omitted-partitions'
       readonly groupId: string
