@@ -65,7 +65,8 @@ describe.skipIf(process.platform !== 'linux')('a real process that takes request
     const fields = `isolate: true, env: { FIXED_PORT: '8080' }, entities: [{ name: 'trip', steps: [${step}, ${step}] }]`
     const { code, stderr, passes } = await run(fields, '--faults', 'kill,refuse,deploy,move-leader', '--rounds', '3')
     expect(code, stderr).toBe(0)
-    expect(passes[0].tried.map(({ isInjected }) => isInjected)).toEqual([true, true, true])
+    const planned = passes[0].tried.filter(({ conditions }) => conditions === undefined)
+    expect(planned.map(({ isInjected }) => isInjected)).toEqual([true, true, true])
     expect(passes[0].cutShort).toBe('rounds')
     expect(passes[0].network!.refused).toEqual([])
   })
