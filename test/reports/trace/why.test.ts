@@ -148,6 +148,6 @@ describe('the chain to what broke', () => {
     const run = await traceRun(failure!, careless as Workload)
     const lines = whyLines(run.model)!
     expect(lines.filter(line => line.includes('Fault:'))).toEqual([expect.stringMatching(/Fault: writer crashes/)])
-    expect(lines.at(-1)).toMatch(/^It goes back to the fault in step/)
+    expect(lines.at(-1)).toBe('This step is a fault that the trial injected.')
   })
 })
