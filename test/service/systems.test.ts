@@ -130,14 +130,16 @@ describe.skipIf(process.platform !== 'linux')('a system of real processes', LONG
       const init = await trial(folder, 'init', '--request', 'POST /orders=order.json')
       expect(init.code, init.stdout + init.stderr).toBe(0)
 
-      const failing = await trial(folder, 'run', '--faults', 'kill', '--conditions', 'none', '--reporter', 'json')
+      const run = 'run --seed a --faults kill --conditions none --no-shrink --no-report --reporter json'.split(' ')
+      const failing = await trial(folder, ...run)
+      expect(failing.code, failing.stderr).toBe(1)
       expect(JSON.parse(failing.stdout).failures, failing.stderr).toMatchObject([
         { anomaly: 'never-handled', program: 'payments' },
       ])
 
       const config = join(folder, 'trial.config.ts')
       writeFileSync(config, readFileSync(config, 'utf8').replace('skip-when-paid', ''))
-      const fixed = await trial(folder, 'run', '--faults', 'kill', '--conditions', 'none', '--reporter', 'json')
+      const fixed = await trial(folder, ...run)
       expect(fixed.code, fixed.stderr).toBe(0)
     },
   )
