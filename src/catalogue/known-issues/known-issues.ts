@@ -1035,7 +1035,7 @@ const issues = [
       'TransactionStateManager#loadTransactionMetadata',
       'TransactionStateManager#loadTransactionsForTxnTopicPartition',
     ],
-    plans: ['known-half-loaded-coordinator', 'known-coordinator-without-a-log'],
+    plans: ['known-coordinator-without-a-log'],
     upstream: {
       status: 'not-found',
       searched: 'loadTransactionMetadata, partition offline during load, partial state',

@@ -868,24 +868,25 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "half-loaded-coordinator": {
     "settings": [
       {
-        "name": "metadata.log.segment.bytes",
-        "value": "1500",
-        "standard": "1073741824"
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
       },
       {
-        "name": "transaction.state.log.segment.bytes",
-        "value": "2000",
-        "standard": "104857600"
+        "name": "log.dirs",
+        "value": "3 directories",
+        "standard": "not set"
       }
     ],
     "actions": [
-      "alter-client-quota"
+      "remove-voter",
+      "rolling-restart"
     ],
     "hasShortTimeouts": true,
     "isFragile": true,
-    "plan": "known-half-loaded-coordinator",
+    "plan": "known-coordinator-without-a-log",
     "anomalies": [
-      "coordinator-state-mismatch"
+      "fenced-living-producer"
     ]
   },
   "late-initialization-resets": {
