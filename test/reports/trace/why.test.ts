@@ -144,7 +144,7 @@ describe('the chain to what broke', () => {
       chaosMs: 3_000,
     }
     const drawn = generatePlan(trialSeed('own-28', 0), options, careless as Workload)
-    const { failure } = await checkPlan(drawn, careless as Workload, {})
+    const { failure } = await checkPlan(drawn, careless as Workload, { shrinkBudget: 1_000 })
     const run = await traceRun(failure!, careless as Workload)
     const lines = whyLines(run.model)!
     expect(lines.filter(line => line.includes('Fault:'))).toEqual([expect.stringMatching(/Fault: writer crashes/)])

@@ -105,10 +105,10 @@ describe('a session', () => {
     ensemble.next('zk-session-expired')
     release()
     ensemble.run(1_500)
-    const reads = Array.from({ length: trace.length }, (_, row) => trace.at(row)).filter(
-      one => one.type === 'frame' && one.frame.apiKey === ZkKey.ZkRead,
+    const senders = Array.from({ length: trace.length }, (_, row) => trace.at(row)).flatMap(one =>
+      one.type === 'frame' && one.frame.apiKey === ZkKey.ZkRead ? one.from : [],
     )
-    expect(new Set(reads.map(({ from }) => from))).toEqual(new Set([owner.host]))
+    expect(new Set(senders)).toEqual(new Set([owner.host]))
   })
 
   it('takes its ephemeral znodes along when it is closed, and closes without a server too', () => {
