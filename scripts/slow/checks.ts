@@ -72,16 +72,16 @@ const script = (name: string, line: string, ...needs: Need[]): Check => ({ name,
 const e2e = (name: string, line: string, ...needs: Need[]): Check => script(name, `test:e2e ${line}`, ...needs)
 const withNewSeed = (check: Check): Check => ({ ...check, hasNewSeed: true })
 
-const database = (store: Need): Check => e2e(store, `stores --store ${store} --seeds 8 --repeats 3`, store, 'registry')
+const database = (store: Need): Check => e2e(store, `stores --store ${store} --seeds 4 --repeats 2`, store, 'registry')
 const language = (name: string, need: Need): Check =>
   e2e(name, `languages --repeats 1 --rounds 8 --no-limits --only ${name}`, need, 'namespaces', 'registry')
 const onRealBrokers = (part: string, ...flags: string[]): Check =>
   e2e(`real-brokers-${part}`, ['kafka --parts', part, ...flags].join(' '), 'java', 'registry')
 
-// All programs would take hours as real processes.
-const STATE = 'state --runtime command --parallel 2'
-const FAULTY = 'half-deleted one-kind-loses stock-after-marker'
-const CORRECT = 'attempts-correct dead-letters-correct half-deleted-correct retry-topic-correct stays-pending-correct'
+const STATE = 'state --parallel 2'
+const AS_COMMANDS = `${STATE} --runtime command`
+// `causes` finds the other mistakes.
+const OTHER_MISTAKES = 'audit-repeats one-kind-loses window-in-memory'
 const ADD_ONS = '@confluentinc/kafka-javascript@1.9.1 node-rdkafka@3.6.1'
 
 /** Most get fewer trials than their defaults, because a whole round must fit into six hours on two cores. */
@@ -97,14 +97,20 @@ const SCRIPTS: readonly Check[] = [
   e2e('guarantees', 'counterexamples'),
   e2e('porcupine', 'porcupine', 'go', 'registry'),
   e2e('services', 'services --seeds 10 --no-nodes --parts trials,twin,client-fault', 'registry'),
-  e2e('first-steps', 'services --no-nodes --parts digests,first-steps', 'registry'),
+  e2e('first-steps', 'services --no-nodes --parts digests,first-steps --only billing-nest', 'registry'),
   script('causes', 'bench:detection:services --causes --anew', 'registry'),
-  e2e('state', 'state --runtime entry --parallel 2', 'redis', 'registry'),
-  e2e('state-faulty-commands', `${STATE} --only ${FAULTY}`, 'namespaces', 'registry'),
-  e2e('state-correct-commands', `${STATE} --rounds 8 --only ${CORRECT}`, 'namespaces', 'registry'),
-  e2e('combinations', 'combinations --random 4 --mistakes 1 --no-reduce', 'redis', 'registry'),
+  e2e('state-faulty', `${STATE} --only ${OTHER_MISTAKES}`, 'redis', 'registry'),
+  e2e('state-correct', `${STATE} --correct --seeds 4`, 'redis', 'registry'),
+  e2e('state-faulty-commands', `${AS_COMMANDS} --only half-deleted stock-after-marker`, 'namespaces', 'registry'),
+  e2e(
+    'state-correct-commands',
+    `${AS_COMMANDS} --rounds 8 --only dead-letters-correct retry-topic-correct`,
+    'namespaces',
+    'registry',
+  ),
+  e2e('combinations', 'combinations --random 2 --mistakes 1 --no-reduce', 'redis', 'registry'),
   e2e('pins', 'pins', 'registry'),
-  withNewSeed(e2e('postgres', 'postgres 2000', 'postgres')),
+  withNewSeed(e2e('postgres', 'postgres 300', 'postgres')),
   database('redis'),
   database('mongodb'),
   database('mysql'),

@@ -114,8 +114,8 @@ describe.skipIf(process.platform !== 'linux')('a system of real processes', LONG
   })
 
   it(
-    'examples/saga: init and run find the mistake in payments, and the fix passes',
-    { timeout: 1_800_000 },
+    'examples/saga: with the config of init, a kill shows the mistake in payments, and the fix passes',
+    { timeout: 900_000 },
     async () => {
       const folder = emptyFolder()
       cpSync(at('../../examples/saga'), folder, {
@@ -130,7 +130,8 @@ describe.skipIf(process.platform !== 'linux')('a system of real processes', LONG
       const init = await trial(folder, 'init', '--request', 'POST /orders=order.json')
       expect(init.code, init.stdout + init.stderr).toBe(0)
 
-      const run = 'run --seed a --faults kill --conditions none --no-shrink --no-report --reporter json'.split(' ')
+      const flags = '--seed a --conditions none --no-shrink --no-report --reporter json'.split(' ')
+      const run = ['run', '--scenario', 'kill before Produce order-paid in payments', ...flags]
       const failing = await trial(folder, ...run)
       expect(failing.code, failing.stderr).toBe(1)
       expect(JSON.parse(failing.stdout).failures, failing.stderr).toMatchObject([

@@ -21,6 +21,7 @@ const options = new Command('check-state')
   .description(`are mistakes of state found, and do correct programs pass? ${EMPTY_SINKS}=1 empties \`sinks\``)
   .addOption(new Option('--runtime <KIND>', 'how the programs run').choices(['entry', 'command']).default('entry'))
   .addOption(new Option('--only <NAME...>', 'only these programs').choices(PROGRAMS.map(({ name }) => name)))
+  .addOption(new Option('--correct', 'only the correct programs').conflicts('only'))
   .option('--seeds <N>', 'trials of each program with `entry`', positive, 30)
   .option('--rounds <N>', 'experiments of each program with `command` (default: one full sweep)', positive)
   .option('--parallel <N>', 'programs that run at the same time', positive, 1)
@@ -30,6 +31,7 @@ const options = new Command('check-state')
   .opts<{
     runtime: string
     only?: string[]
+    correct?: true
     seeds: number
     rounds?: number
     parallel: number
@@ -75,7 +77,9 @@ async function run({ name, isCorrect }: Program): Promise<string> {
   return text
 }
 
-const chosen = PROGRAMS.filter(({ name }) => options.only?.includes(name) ?? true)
+const chosen = PROGRAMS.filter(({ name, isCorrect }) =>
+  options.correct ? isCorrect : (options.only?.includes(name) ?? true),
+)
 const passed = new Set<Program>()
 // The loops share one iterator, so that each program runs once.
 const queue = chosen.values()

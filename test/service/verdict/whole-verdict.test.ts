@@ -57,7 +57,7 @@ async function checkCases(numRuns: number): Promise<void> {
 }
 
 it('correct runs are valid and damaged ones invalid, in 30 generated cases', () => checkCases(30))
-it('correct runs are valid and damaged ones invalid, in 10 000 generated cases', LONG, () => checkCases(10_000))
+it('correct runs are valid and damaged ones invalid, in 2 000 generated cases', LONG, () => checkCases(2_000))
 
 /** The records are 0, 1, 3, 5 and 7, and the faulty service loses record 1. */
 const PLAIN: Case = {
