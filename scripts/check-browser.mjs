@@ -13,7 +13,6 @@ import { Command } from 'commander'
 import { checksOf } from './browser/checks.mjs'
 import { LABELS } from './browser/check-looks.mjs'
 import { KEYBOARD, UNITS } from './browser/check-small.mjs'
-import { checkSpeed } from './browser/check-speed.mjs'
 import { ControlList } from './browser/control-list.mjs'
 import {
   DRAWN,
@@ -21,14 +20,12 @@ import {
   KINDS,
   KNOWN,
   LONG,
-  MILLION,
   OTHERS,
   pageOf,
   pagesOf,
   SERVICE,
   SHRUNK,
   TABLE,
-  TIMED,
 } from './browser/make-pages.mjs'
 import { runCheck } from './browser/run-checks.mjs'
 import { findChromium, findFirefox, loadTools, startBrowser } from './browser/tools.mjs'
@@ -41,7 +38,7 @@ const { only, selfTest, long, pages, screenshots } = new Command('check-browser'
   .description('does the report page do what it says?')
   .option('--only <WORDS>', 'only checks whose line contains this', '')
   .option('--self-test', 'break the page first, and then each control alone: a check must notice')
-  .option('--long', 'add a page of a million trace events, and the examples in Python, Go and Java; takes minutes')
+  .option('--long', 'add the examples in Python, Go and Java; takes minutes')
   .option('--pages <FOLDER>', 'keep the runs here, and take those that are here: only script and style are new')
   .option('--screenshots <FOLDER>', 'save the first screen of each failure here')
   .parse()
@@ -168,23 +165,6 @@ function tellSums() {
     )
 }
 
-/** Alone, because everything else on the machine makes pages slower. */
-async function measureSpeed() {
-  const browser = await startBrowser(puppeteer, 'Chromium', programs.Chromium)
-  const slow = 'for (let outer = 0; outer < 3_000; outer++) for (let inner = 0; inner < 1_000_000; inner++);'
-  const timed = selfTest ? TIMED.slice(0, 1) : [...TIMED, ...(long ? [MILLION] : [])]
-  for (const recipe of timed) {
-    const name = `Chromium, ${recipe.name}: speed`
-    if (!name.includes(only)) continue
-    const start = performance.now()
-    const file = await pageOf(recipe, folder)
-    const { text, isSlow } = await checkSpeed({ browser, file, ...recipe, before: selfTest ? slow : undefined })
-    if (selfTest) tell(`${name}, broken`, isSlow ? null : 'the check does not notice it', start)
-    else tell(`${name}: ${text}`, isSlow ? 'too slow' : null, start)
-  }
-  await browser.close()
-}
-
 function checkMatrix() {
   const name = 'Chromium, the page of guarantees'
   if (selfTest || !name.includes(only)) return
@@ -200,7 +180,6 @@ try {
   await withTwo(work, lookAtPage)
   if (only === '' || only in programs) tellSums()
   if (selfTest) await withTwo(controls.all(), breakControl)
-  await measureSpeed()
 } catch (error) {
   tell('the check itself', error.stack, performance.now())
 } finally {

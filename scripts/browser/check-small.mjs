@@ -78,7 +78,7 @@ async function checkFocus({ page }) {
 async function checkScrollingKeys({ page }) {
   await page.evaluate(() => scrollTo(0, 0))
   await settle(page)
-  await page.keyboard.press('Space')
+  await page.keyboard.press(' ')
   await eventually(page, () => scrollY > 0, 'Space scrolls while the diagram is out of view')
   assert.equal(await page.$('.transport .pause'), null, 'and does not play the run')
   if ((await page.$('#picture')) === null) return

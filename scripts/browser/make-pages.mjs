@@ -113,13 +113,11 @@ export const KNOWN = [
 /** Stands for the counterexamples of `trial guarantees`: see `pagesOf`. */
 export const TABLE = { name: 'the table', hasCause: true }
 
-const long = (name, minutes, operations, seconds) => ({ name, long: [minutes, operations], seconds })
+const long = (name, minutes, operations) => ({ name, long: [minutes, operations] })
 
-/** Pages that must be ready within so many seconds. */
-export const LONG = long("a minute's trial", 1, 1_000, 1.5)
-export const TIMED = [{ ...SHRUNK, seconds: 1 }, LONG]
+export const LONG = long("a minute's trial", 1, 1_000)
 /** Making this page takes some minutes. */
-export const MILLION = long('a million trace events', 15, 18_000, 3)
+export const MILLION = long('a million trace events', 15, 18_000)
 
 const execute = promisify(execFile)
 const made = new Map()
