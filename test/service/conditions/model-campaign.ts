@@ -13,6 +13,7 @@ import { CampaignLength } from '../../../src/campaign/subjects/simulation/campai
 import { ProbeRuns } from '../../../src/campaign/subjects/simulation/probe-runs.ts'
 import { runCampaign } from '../../../src/campaign/subjects/simulation/simulated-subject.ts'
 import { TrialStages } from '../../../src/campaign/subjects/simulation/trial-stages.ts'
+import { NeededEntries } from '../../../src/trial/expected/needed-entries.ts'
 import { unshrunk } from '../../../src/trial/shrink-failure.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -107,6 +108,8 @@ export async function modelCampaign({ outcome, alerts, definition }: ModelCampai
     result: await run(choice),
   }))
   vi.spyOn(ProbeRuns.prototype, 'explain').mockResolvedValue({ title: '', token: null })
+  // The search for entries of `expectedFailures` would simulate the program itself, for each failing trial.
+  vi.spyOn(NeededEntries, 'of').mockReturnValue(undefined)
   let latest: TrialChoice = {}
   vi.spyOn(TrialStages.prototype, 'generate').mockImplementation(async ({ choice, experiment }) => {
     latest = { ...choice, ...(experiment && { scenario: experiment.faults }) }
