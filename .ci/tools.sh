@@ -34,7 +34,8 @@ need_kcat() { need kcat kcat; }
 need_openssl() { need openssl openssl; }
 
 need_browsers() {
-  need chromium chromium
+  # Debian's shell opens a page in a third of the time that the whole browser needs.
+  command -v chromium-headless-shell > /dev/null || install_packages chromium-headless-shell || need chromium chromium
   need firefox firefox-esr
 }
 

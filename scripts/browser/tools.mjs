@@ -22,7 +22,8 @@ function findBrowser(names) {
   return names.filter(Boolean).find(name => spawnSync(name, ['--version'], { stdio: 'ignore' }).status === 0)
 }
 
-export const findChromium = () => findBrowser([process.env.CHROMIUM, 'chromium', 'chromium-browser', 'google-chrome'])
+export const findChromium = () =>
+  findBrowser([process.env.CHROMIUM, 'chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'])
 export const findFirefox = () => findBrowser([process.env.FIREFOX, 'firefox-esr', 'firefox'])
 
 /** Starts a browser without a window. Puppeteer wants a whole path. */
