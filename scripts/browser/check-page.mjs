@@ -166,6 +166,9 @@ async function checkWhatIf({ page }) {
     await page.reload()
     await eventually(page, () => document.documentElement.dataset.ready !== undefined, 'it is ready')
     assert.equal(await chosen(), before, 'the choice outlasts a reload')
+    // The reload has also cleared the list of the controls that were used.
+    await page.click('#what-if-runs input[type=radio]')
+    await eventually(page, () => location.hash.endsWith('without=1'), 'another run can be chosen after the reload')
   }
   const folded = await page.$('.folded button')
   if (folded === null) return undefined
