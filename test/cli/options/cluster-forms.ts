@@ -65,7 +65,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
     warns: CONFIG,
     refuses: OF_FILES,
     inProcesses: [
-      [HOLDING_ROW, { '--time 1m': TIME_LEFT, '--jobs 2': /^thread 1/m }, { ...THREADS, until: TIME_LEFT }],
+      [HOLDING_ROW, { '--time 1h': TIME_LEFT, '--jobs 2': /^thread 1/m }, { ...THREADS, until: TIME_LEFT }],
       [HOLDING_ROW, { '--without-mechanism': /a record is written twice/ }, { ...THREADS, until: TIME_LEFT }],
     ],
   },
