@@ -130,5 +130,7 @@ export async function unmetInProcesses([base, effects, conditions = {}]: Process
 function unmetAmong(expectations: readonly Expectation[], seen: ReadonlyMap<string, string>): string[] {
   return expectations
     .filter(one => !one.holds(...one.lines.map(line => seen.get(line)!)))
-    .map(({ text, lines: [, line] }) => `${text}: trial ${line}\n${seen.get(line!)!.slice(0, 300)}`)
+    .map(({ text, lines }) =>
+      [text, ...lines.slice(0, 2).map(line => `trial ${line}\n${seen.get(line)!.slice(0, 2_000)}`)].join('\n'),
+    )
 }
