@@ -130,17 +130,16 @@ describe.skipIf(process.platform !== 'linux')('a system of real processes', LONG
       const init = await trial(folder, 'init', '--request', 'POST /orders=order.json')
       expect(init.code, init.stdout + init.stderr).toBe(0)
 
-      const flags = '--seed a --conditions none --no-shrink --no-report --reporter json'.split(' ')
-      const run = ['run', '--scenario', 'kill before Produce order-paid in payments', ...flags]
-      const failing = await trial(folder, ...run)
+      // A scenario would run five more times to confirm the failure.
+      const experiments = [[{ fault: 'kill', point: 'before Produce order-paid in payments' } as const]]
+      const token = experimentToken({ workload: 'orders', anomaly: 'never-handled', instances: 1, experiments })
+      const failing = await trial(folder, 'replay', token, '--no-report')
       expect(failing.code, failing.stderr).toBe(1)
-      expect(JSON.parse(failing.stdout).failures, failing.stderr).toMatchObject([
-        { anomaly: 'never-handled', program: 'payments' },
-      ])
+      expect(failing.stdout + failing.stderr).toMatch(/never-handled[^]*table payments[^]*but\s+not\s+in/)
 
       const config = join(folder, 'trial.config.ts')
       writeFileSync(config, readFileSync(config, 'utf8').replace('skip-when-paid', ''))
-      const fixed = await trial(folder, ...run)
+      const fixed = await trial(folder, 'replay', token, '--no-report')
       expect(fixed.code, fixed.stderr).toBe(0)
     },
   )

@@ -30,7 +30,8 @@ const FILES: Readonly<Record<string, string>> = {
   'other.mjs': `console.error('other config')\n${CONFIG}`,
   'namespace.mjs': CONFIG.replace(
     "['node', 'service.cjs']",
-    "[process.execPath, 'in/namespace.cjs'], isolate: false, env: { CACHE: process.env.CACHE ?? '' }",
+    // In `env`, the address would be replaced by one of the trial.
+    "[process.execPath, 'in/namespace.cjs', process.env.CACHE ?? 'none'], isolate: false",
   ),
   'service.cjs': SERVICE,
   'broken.trial.json': '{',
