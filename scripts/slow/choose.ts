@@ -6,7 +6,10 @@ import type { Table } from './table.ts'
 /** The processor seconds of the sample that `.ci/run` takes. */
 const SAMPLE_SECONDS = 300
 
-const isTest = ({ script }: Check): boolean => script === undefined
+/** Most scripts use one processor, or wait for real servers. More of them would need too much memory. */
+const SCRIPTS_AT_ONCE = 3
+
+export const isTest = ({ script }: Check): boolean => script === undefined
 
 function sortedBy(checks: readonly Check[], keyOf: (check: Check) => string): Check[] {
   const keys = new Map(checks.map(check => [check, keyOf(check)]))
@@ -51,6 +54,11 @@ export function nextStep(
     workerSeconds -= seconds
   }
   return step
+}
+
+/** Test files use all workers, so they wait for the scripts that are running, as the end of the command does. */
+export function mustWait(step: readonly Check[], runningScripts: number, workers: number): boolean {
+  return runningScripts >= (step.every(isTest) ? 1 : Math.min(workers, SCRIPTS_AT_ONCE))
 }
 
 /** Test files that need only Node. The choice depends on the seed and the recorded costs, and on no clock. */

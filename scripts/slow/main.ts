@@ -8,9 +8,10 @@ import { fileURLToPath } from 'node:url'
 import { Command, Option } from 'commander'
 import { duration } from '../../src/base/setting-values.ts'
 import { type Check, slowChecks } from './checks.ts'
-import { hasName, inTurn, nextStep, sample } from './choose.ts'
+import { hasName, inTurn, isTest, mustWait, nextStep, sample } from './choose.ts'
 import { watchCommit } from './commit.ts'
-import { install, runStep, WORKERS } from './run-step.ts'
+import { runScript } from './run-script.ts'
+import { install, runTests, WORKERS } from './run-step.ts'
 import { formatRun, formatTable, parseTable, type Result, TABLE, withResult } from './table.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
@@ -121,20 +122,34 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise
   if (spawnSync(process.execPath, ['scripts/build.mjs'], { stdio: 'inherit' }).status !== 0)
     return void problems.push('the build')
 
+  const scripts = new Set<Promise<unknown>>()
   for (let queue = chosen; !signal.aborted;) {
     const step = nextStep(queue, table, { secondsLeft: (deadline - Date.now()) / 1000, workers: WORKERS })
-    if (step.length === 0) return
+    if (mustWait(step, scripts.size, WORKERS)) {
+      await Promise.race(scripts)
+      continue
+    }
+    if (step.length === 0) break
     const needs = [...new Set(step.flatMap(check => check.needs))]
     const env = install(needs)
     if (env === undefined) {
       // The checks that need something else still get their turn.
       const missing = needs.filter(need => install([need]) === undefined)
       problems.push(`the installation of ${(missing.length === 0 ? needs : missing).join(', ')}`)
-      if (missing.length === 0) return
+      if (missing.length === 0) break
       queue = queue.filter(check => !check.needs.some(need => missing.includes(need)))
       continue
     }
-    const hasSucceeded = await runStep({ checks: step, env, deadline, signal, onResult })
+    const script = step.find(check => !isTest(check))
+    if (script !== undefined) {
+      const end: Promise<unknown> = runScript(script, { env, deadline, signal, onResult }).then(() =>
+        scripts.delete(end),
+      )
+      scripts.add(end)
+      queue = queue.filter(check => check !== script)
+      continue
+    }
+    const hasSucceeded = await runTests({ checks: step, env, deadline, signal, onResult })
     const isExplained = step.some(({ name }) => results.get(name)?.hasPassed === false)
     if (!hasSucceeded && !isExplained && !signal.aborted && Date.now() < deadline)
       problems.push('Vitest, outside the test files')
@@ -145,6 +160,7 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise
     if (hasSucceeded && Date.now() < deadline)
       for (const { name } of step) if (!results.has(name)) console.log(`-- all tests were skipped: ${name}`)
   }
+  await Promise.all(scripts)
 }
 
 async function main(): Promise<void> {

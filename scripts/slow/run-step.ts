@@ -1,8 +1,8 @@
-/** Installs what slow checks need, and runs one script or several test files. */
+/** Installs what slow checks need, and runs test files. */
 import { spawn, spawnSync, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
 import { availableParallelism, devNull } from 'node:os'
-import { startClocks, TIMES_FILE } from '../../test/setup/processor-time.ts'
+import { TIMES_FILE } from '../../test/setup/processor-time.ts'
 import type { Check, Need } from './checks.ts'
 import { DEADLINE, type Message } from './reporter.ts'
 import type { Result } from './table.ts'
@@ -10,7 +10,7 @@ import type { Result } from './table.ts'
 /** Tests spend some of their time waiting for processes. */
 export const WORKERS = Number(process.env['VITEST_MAX_WORKERS'] ?? Math.ceil(availableParallelism() * 1.5))
 
-interface Step {
+export interface Step {
   readonly checks: readonly Check[]
   readonly env: NodeJS.ProcessEnv
   readonly deadline: number
@@ -32,7 +32,7 @@ export function install(needs: readonly Need[]): NodeJS.ProcessEnv | undefined {
 }
 
 /** @returns whether the program has ended with 0 */
-async function succeeds(
+export async function succeeds(
   [program, ...args]: readonly string[],
   { env, signal }: Pick<Step, 'env' | 'signal'>,
   onMessage?: (message: Message) => void,
@@ -48,17 +48,8 @@ async function succeeds(
   return code === 0
 }
 
-async function runScript({ name, script, hasNewSeed }: Check, step: Step): Promise<boolean> {
-  const seed = hasNewSeed ? { TEST_SEED: step.env['TEST_SEED'] ?? String(Math.floor(Date.now() / 1000)) } : {}
-  const command = ['npm', 'run', '--silent', script![0]!, '--', ...script!.slice(1)]
-  console.log(`== ${name}: ${[...Object.entries(seed).map(entry => entry.join('=')), ...command].join(' ')}`)
-  const readClocks = startClocks()
-  const hasPassed = await succeeds(command, { ...step, env: { ...step.env, ...seed } })
-  if (!step.signal.aborted) step.onResult(name, hasPassed ? { hasPassed, cost: readClocks() } : { hasPassed })
-  return hasPassed
-}
-
-function runTests(step: Step): Promise<boolean> {
+/** @returns whether Vitest has ended with 0 */
+export function runTests(step: Step): Promise<boolean> {
   const files = step.checks.map(({ name }) => name)
   console.log(`== the slow tests of ${files.length === 1 ? files[0] : `${files.length} files`}`)
   const reporters = ['minimal', './scripts/slow/reporter.ts'].map(name => `--reporter=${name}`)
@@ -68,10 +59,4 @@ function runTests(step: Step): Promise<boolean> {
   return succeeds([...vitest, ...reporters, ...files], { ...step, env }, ({ file, result }) => {
     if (files.includes(file)) step.onResult(file, result)
   })
-}
-
-/** @returns whether its program has ended with 0 */
-export function runStep(step: Step): Promise<boolean> {
-  const [first] = step.checks
-  return first!.script === undefined ? runTests(step) : runScript(first!, step)
 }

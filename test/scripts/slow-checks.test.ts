@@ -6,8 +6,9 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import manifest from '../../package.json' with { type: 'json' }
 import { type Check, needsOfTests, slowChecks } from '../../scripts/slow/checks.ts'
-import { hasName, inTurn, nextStep, sample } from '../../scripts/slow/choose.ts'
+import { hasName, inTurn, mustWait, nextStep, sample } from '../../scripts/slow/choose.ts'
 import { watchCommit } from '../../scripts/slow/commit.ts'
+import { runScript } from '../../scripts/slow/run-script.ts'
 import { formatTable, parseTable, type Row, TABLE, withResult } from '../../scripts/slow/table.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { CHECKS } from '../e2e/checks.ts'
@@ -88,6 +89,25 @@ it('a result belongs to the commit only while no file but the table has changed'
   expect(watchCommit(cwd)()).toBeUndefined()
 })
 
+it.skipIf(process.platform !== 'linux')('scripts that run side by side get their own results and costs', async () => {
+  const bin = emptyFolder()
+  const work = `'${process.execPath}' -e 'while (process.cpuUsage().user < 3e5);'`
+  writeFileSync(join(bin, 'npm'), `#!/bin/sh\ncase $3 in busy) ${work};; idle) sleep 1;; *) exit 1;; esac`, {
+    mode: 0o755,
+  })
+  const results: Record<string, any> = {}
+  const step = {
+    env: { PATH: `${bin}:${process.env['PATH']}` },
+    deadline: Infinity,
+    signal: new AbortController().signal,
+    onResult: (name: string, result: object) => void (results[name] = result),
+  }
+  await Promise.all(['busy', 'idle', 'broken'].map(name => runScript(script(name), step)))
+  expect(results['broken']).toEqual({ hasPassed: false })
+  expect(results['busy'].cost.processorSeconds).toBeGreaterThan(0.25)
+  expect(results['idle'].cost.processorSeconds).toBeLessThan(0.25)
+})
+
 describe('the choice', () => {
   it('begins with what has never run, and goes on with the oldest pass', () => {
     const table = tableOf({ recent: { passed: day(2) }, old: { passed: day(1) }, broken: { failed: day(3) } })
@@ -119,6 +139,13 @@ describe('the choice', () => {
     expect(step(queue, 10)).toEqual(['a', 'b', 'unmeasured'])
     expect(step(queue, 5)).toEqual(['unmeasured'])
     expect(step(queue, 0)).toEqual([])
+  })
+
+  it('runs scripts side by side, and test files alone', () => {
+    const waits = (step: Check[], workers: number) => [0, 1, 2, 3].map(running => mustWait(step, running, workers))
+    expect(waits([script('s')], 48)).toEqual([false, false, false, true])
+    expect(waits([script('s')], 2)).toEqual([false, false, true, true])
+    for (const step of [[file('a')], []]) expect(waits(step, 3)).toEqual([false, true, true, true])
   })
 
   it('of a sample has five recorded minutes of tests that need only Node, and follows its seed', () => {

@@ -1,0 +1,37 @@
+/** Runs a slow check that is a script of package.json. Several may run at the same time. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Check } from './checks.ts'
+import { type Step, succeeds } from './run-step.ts'
+
+/** The system adds up the time of all children of a process, so each script gets a shell that has no other child. */
+const MEASURED = '"$@" > "$0/output" 2>&1; code=$?; times > "$0/times"; exit $code'
+
+/** The second line of `times` has the user and system time of the children, such as `1m2.5s 0m0.3s`. */
+function secondsOfChildren(times: string): number {
+  const parts = [...times.split('\n')[1]!.matchAll(/(\d+)m([\d.]+)s/g)]
+  return parts.reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0)
+}
+
+/** Prints the output when the script has ended, so that it does not mix with that of the others. */
+export async function runScript({ name, script, hasNewSeed }: Check, step: Omit<Step, 'checks'>): Promise<void> {
+  const seed = hasNewSeed ? { TEST_SEED: step.env['TEST_SEED'] ?? String(Math.floor(Date.now() / 1000)) } : {}
+  const command = ['npm', 'run', '--silent', script![0]!, '--', ...script!.slice(1)]
+  const line = [...Object.entries(seed).map(entry => entry.join('=')), ...command].join(' ')
+  const folder = mkdtempSync(join(tmpdir(), 'slow-check-'))
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8')
+  console.log(`== ${name} has begun, and writes to ${join(folder, 'output')}`)
+  const began = performance.now()
+  try {
+    const env = { ...step.env, ...seed }
+    const hasPassed = await succeeds(['sh', '-c', MEASURED, folder, ...command], { ...step, env })
+    const wallSeconds = (performance.now() - began) / 1000
+    console.log(`== ${name}: ${line}\n${read('output')}`)
+    if (step.signal.aborted) return
+    if (!hasPassed) return step.onResult(name, { hasPassed })
+    step.onResult(name, { hasPassed, cost: { processorSeconds: secondsOfChildren(read('times')), wallSeconds } })
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
