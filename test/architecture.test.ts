@@ -152,11 +152,16 @@ it('compiled code is bundled: sources ask `programFile` for a place, and scripts
   )
   expect(placed).toEqual(['src/base/package-folder.ts'])
   const entries = JSON.parse(readFileSync(join(ROOT, 'scripts/program-entries.json'), 'utf8')) as string[]
+  // A slow check may install packages below `scripts` at this moment.
+  const filesBelow = (folder: string): string[] =>
+    readdirSync(join(ROOT, folder), { withFileTypes: true })
+      .filter(({ name }) => name !== 'node_modules' && !name.startsWith('.'))
+      .flatMap(entry => (entry.isDirectory() ? filesBelow(join(folder, entry.name)) : join(folder, entry.name)))
   const imported = ['scripts', 'test'].flatMap(folder =>
-    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
+    filesBelow(folder)
       .filter(path => /\.(?:mjs|ts)$/.test(path))
       .flatMap(path => [
-        ...readFileSync(join(ROOT, folder, path), 'utf8').matchAll(/(?:from |import\()'[./]+\/dist\/([^']+)\.js'/g),
+        ...readFileSync(join(ROOT, path), 'utf8').matchAll(/(?:from |import\()'[./]+\/dist\/([^']+)\.js'/g),
       ])
       .map(([, entry]) => entry!),
   )

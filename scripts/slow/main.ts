@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Command, Option } from 'commander'
 import { duration } from '../../src/base/setting-values.ts'
@@ -16,6 +17,8 @@ import { formatRun, formatTable, parseTable, type Result, TABLE, withResult } fr
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const SHOWN_WAITING = 10
+/** The time that checks get after an interrupt, to stop their servers. */
+const KILL_AFTER_MS = 30_000
 
 const program = new Command('npm run test:slow --')
   .description(`runs slow checks, first those that have waited longest, and records their results in ${TABLE}`)
@@ -107,7 +110,9 @@ function recorder(): (name: string, result: Result) => void {
   }
 }
 
-async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise<void> {
+async function runChecks(chosen: readonly Check[], signal: AbortSignal, killSignal: AbortSignal): Promise<void> {
+  // An interrupt that has come during a synchronous call shows only after a turn of the event loop.
+  const wasInterrupted = async (): Promise<boolean> => (await sleep(1), signal.aborted)
   const { budget } = options
   const millis = budget === undefined ? Infinity : orRefuse(() => duration('--budget', budget), 'see --help')
   const deadline = Date.now() + millis
@@ -120,7 +125,7 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise
   }
   // Otherwise the first check would pay for the build, and a build that fails would fail them all.
   if (spawnSync(process.execPath, ['scripts/build.mjs'], { stdio: 'inherit' }).status !== 0)
-    return void problems.push('the build')
+    return void ((await wasInterrupted()) || problems.push('the build'))
 
   const scripts = new Set<Promise<unknown>>()
   for (let queue = chosen; !signal.aborted;) {
@@ -132,6 +137,7 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise
     if (step.length === 0) break
     const needs = [...new Set(step.flatMap(check => check.needs))]
     const env = install(needs)
+    if (await wasInterrupted()) break
     if (env === undefined) {
       // The checks that need something else still get their turn.
       const missing = needs.filter(need => install([need]) === undefined)
@@ -140,16 +146,15 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal): Promise
       queue = queue.filter(check => !check.needs.some(need => missing.includes(need)))
       continue
     }
+    const given = { env, deadline, signal, killSignal, onResult }
     const script = step.find(check => !isTest(check))
     if (script !== undefined) {
-      const end: Promise<unknown> = runScript(script, { env, deadline, signal, onResult }).then(() =>
-        scripts.delete(end),
-      )
+      const end: Promise<unknown> = runScript(script, given).then(() => scripts.delete(end))
       scripts.add(end)
       queue = queue.filter(check => check !== script)
       continue
     }
-    const hasSucceeded = await runTests({ checks: step, env, deadline, signal, onResult })
+    const hasSucceeded = await runTests({ ...given, checks: step })
     const isExplained = step.some(({ name }) => results.get(name)?.hasPassed === false)
     if (!hasSucceeded && !isExplained && !signal.aborted && Date.now() < deadline)
       problems.push('Vitest, outside the test files')
@@ -171,13 +176,19 @@ async function main(): Promise<void> {
 
   if (options.sample !== undefined && chosen.length === 0)
     problems.push('the sample, since no test has a recorded cost')
-  const interrupt = new AbortController()
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupt.abort())
-  await runChecks(chosen, interrupt.signal)
+  const [interrupt, kill] = [new AbortController(), new AbortController()]
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.on(signal, () => {
+      interrupt.abort()
+      setTimeout(() => kill.abort(), KILL_AFTER_MS).unref()
+    })
+  await runChecks(chosen, interrupt.signal, kill.signal)
 
   printWaiting()
   if (options.sample !== undefined)
-    console.log(`To repeat this sample: npm run test:slow -- --sample ${options.sample}`)
+    console.log(
+      `To repeat this sample, run with Node ${process.versions.node}: npm run test:slow -- --sample ${options.sample}`,
+    )
   const failed = [...results].filter(([, { hasPassed }]) => !hasPassed).map(([name]) => name)
   for (const name of [...failed, ...problems]) console.log(`FAILED: ${name}`)
   console.log(`${results.size - failed.length} slow checks passed, ${failed.length + problems.length} failed`)

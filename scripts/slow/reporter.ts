@@ -50,7 +50,9 @@ export default class Results implements Reporter {
       printErrors(file)
       send(name, { hasPassed: false })
     }
-    if (state === 'passed' && cost !== undefined) {
+    // Vitest also lets a file pass whose slow tests were all skipped.
+    const hasRunTest = [...file.children.allTests('passed')].length > 0
+    if (state === 'passed' && hasRunTest && cost !== undefined) {
       this.passed.add(name)
       send(name, { hasPassed: true, cost })
     }

@@ -1,6 +1,6 @@
 /** Installs what slow checks need, and runs test files. */
 import { spawn, spawnSync, type StdioOptions } from 'node:child_process'
-import { once } from 'node:events'
+import { addAbortListener, once } from 'node:events'
 import { availableParallelism, devNull } from 'node:os'
 import { TIMES_FILE } from '../../test/setup/processor-time.ts'
 import type { Check, Need } from './checks.ts'
@@ -15,6 +15,8 @@ export interface Step {
   readonly env: NodeJS.ProcessEnv
   readonly deadline: number
   readonly signal: AbortSignal
+  /** Ends a program that does not react to `signal`. */
+  readonly killSignal: AbortSignal
   readonly onResult: (name: string, result: Result) => void
 }
 
@@ -34,15 +36,17 @@ export function install(needs: readonly Need[]): NodeJS.ProcessEnv | undefined {
 /** @returns whether the program has ended with 0 */
 export async function succeeds(
   [program, ...args]: readonly string[],
-  { env, signal }: Pick<Step, 'env' | 'signal'>,
+  { env, signal, killSignal }: Pick<Step, 'env' | 'signal' | 'killSignal'>,
   onMessage?: (message: Message) => void,
 ): Promise<boolean> {
   const stdio: StdioOptions = onMessage === undefined ? ['ignore', 1, 2] : ['ignore', 1, 2, 'ipc']
   // npm passes no signal on through its shell, so the program gets a process group, which is interrupted as a whole.
   const child = spawn(program!, args, { env, stdio, detached: true })
-  const interrupt = (): void => void process.kill(-child.pid!, 'SIGINT')
-  signal.addEventListener('abort', interrupt)
-  child.once('exit', () => signal.removeEventListener('abort', interrupt))
+  const listeners = [
+    addAbortListener(signal, () => process.kill(-child.pid!, 'SIGINT')),
+    addAbortListener(killSignal, () => process.kill(-child.pid!, 'SIGKILL')),
+  ]
+  child.once('exit', () => listeners.forEach(listener => listener[Symbol.dispose]()))
   child.on('message', message => signal.aborted || onMessage!(message as Message))
   const [code] = await once(child, 'close')
   return code === 0

@@ -92,18 +92,24 @@ it('a result belongs to the commit only while no file but the table has changed'
 it.skipIf(process.platform !== 'linux')('scripts that run side by side get their own results and costs', async () => {
   const bin = emptyFolder()
   const work = `'${process.execPath}' -e 'while (process.cpuUsage().user < 3e5);'`
-  writeFileSync(join(bin, 'npm'), `#!/bin/sh\ncase $3 in busy) ${work};; idle) sleep 1;; *) exit 1;; esac`, {
-    mode: 0o755,
-  })
+  writeFileSync(
+    join(bin, 'npm'),
+    `#!/bin/sh\ncase $3 in busy) ${work};; idle) sleep 1;; hangs) sleep 999;; *) exit 1;; esac`,
+    {
+      mode: 0o755,
+    },
+  )
   const results: Record<string, any> = {}
   const step = {
     env: { PATH: `${bin}:${process.env['PATH']}` },
     deadline: Infinity,
     signal: new AbortController().signal,
+    killSignal: new AbortController().signal,
     onResult: (name: string, result: object) => void (results[name] = result),
   }
-  await Promise.all(['busy', 'idle', 'broken'].map(name => runScript(script(name), step)))
-  expect(results['broken']).toEqual({ hasPassed: false })
+  const limits = { busy: undefined, idle: undefined, broken: undefined, hangs: 500 }
+  await Promise.all(Object.entries(limits).map(([name, limitMs]) => runScript(script(name), step, limitMs)))
+  expect([results['broken'], results['hangs']]).toEqual([{ hasPassed: false }, { hasPassed: false }])
   expect(results['busy'].cost.processorSeconds).toBeGreaterThan(0.25)
   expect(results['idle'].cost.processorSeconds).toBeLessThan(0.25)
 })

@@ -145,6 +145,8 @@ describe('a TLS server', LONG, () => {
   }
 
   it.each<[string, TlsOptions?]>([
+    ['ssl.ca.location=other.crt'],
+    ['ssl.ca.location=other.crt\nenable.ssl.certificate.verification=false'],
     ['ssl.crl.location=broker.crl'],
     ['ssl.crl.location=broker.crl\nssl.ca.location=broker.crt'],
     ['ssl.crl.location=broker.crl\nssl.endpoint.identification.algorithm=none'],
@@ -157,6 +159,12 @@ describe('a TLS server', LONG, () => {
     ['ssl.sigalgs.list=RSA-PSS+SHA256'],
   ])('gets no request if it violates %j', GUARD, async (settings, options) => {
     expect(await connectWith(settings, options)).toMatchObject({ received: [], error: { problem: 'tls' } })
+  })
+
+  it('gets no request if its certificate is for another host', GUARD, async () => {
+    const other = { key: read('other.key'), cert: Buffer.concat([read('other.crt'), read('middle.crt')]) }
+    expect(await connectWith('', other)).toMatchObject({ received: [], error: { problem: 'tls' } })
+    expect((await connectWith('ssl.endpoint.identification.algorithm=none', other)).received).toHaveLength(1)
   })
 
   it('is refused with a hint at the revocation list if only its own certificate is trusted', async () => {

@@ -1,9 +1,12 @@
 /** The parts of a trial on a running cluster that need no real broker. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import { planForCluster } from '../../../src/backend/running/fit-to-cluster.ts'
 import { ProducerIdAliases, withProducerIds } from '../../../src/backend/running/producer-ids.ts'
+import { PACKAGE } from '../../../src/base/package-folder.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { decodeResponse, encodeFrame } from '../../../src/kafka/protocol/frame-bytes.ts'
 import { buildBatch, isValidBatch, producerIdOf } from '../../../src/kafka/protocol/records/record-batch.ts'
@@ -120,21 +123,30 @@ it('the relay keeps the order of responses, also if it answers a request itself'
   expect(answered).toEqual(asked)
 })
 
-it('a campaign is valid on a served cluster', GUARD, async () => {
+/** Sends a record to the topic `other`, or prints the end of each topic that is not internal. */
+const OTHER_CLIENT = `const { Kafka } = require(${JSON.stringify(join(PACKAGE, 'node_modules/kafkajs'))})
+const kafka = new Kafka({ brokers: process.env.KAFKA_BOOTSTRAP_SERVERS.split(','), logLevel: 0 })
+async function send(producer) {
+  await producer.connect()
+  await producer.send({ topic: 'other', messages: [{ value: 'a' }] })
+}
+async function print(admin) {
+  await admin.connect()
+  for (const topic of await admin.listTopics())
+    if (!topic.startsWith('__')) console.log(topic, (await admin.fetchTopicOffsets(topic)).map(({ low, high }) => low + ' to ' + high).join())
+}
+(process.argv[2] === 'send' ? send(kafka.producer()) : print(kafka.admin())).then(() => process.exit())`
+
+it('a campaign is valid on a served cluster, and leaves only the topic that it has found there', GUARD, async () => {
+  const cwd = emptyFolder()
+  writeFileSync(join(cwd, 'other.cjs'), OTHER_CLIENT)
+  const node = `'${process.execPath}'`
   const run =
-    `'${process.execPath}' '${MAIN}' run transactions offsets ` + `--seed 1 --seeds 2 --jobs 1 --sim-time 1s --ops 20`
-  const script = `${run} --faults none --out own --reporter json --bootstrap-server "$KAFKA_BOOTSTRAP_SERVERS"`
-  const { stdout } = await trialInNewProcess(
-    emptyFolder(),
-    'serve',
-    '--port',
-    '0',
-    '--faults',
-    'none',
-    '--',
-    'sh',
-    '-c',
-    script,
-  )
-  expect(JSON.parse(stdout)).toMatchObject({ trials: 2, valid: 2 })
+    `${node} '${MAIN}' run transactions offsets --seed 1 --seeds 2 --jobs 1 --sim-time 1s --ops 20 --faults none ` +
+    '--out own --reporter json=result.json --bootstrap-server "$KAFKA_BOOTSTRAP_SERVERS" > /dev/null'
+  const script = `${node} other.cjs send && ${run} && ${node} other.cjs print`
+  const serve = 'serve --port 0 --faults none --topic other:1 -- sh -c'.split(' ')
+  const { stdout, stderr } = await trialInNewProcess(cwd, ...serve, script)
+  expect(stdout, stderr).toBe('other 0 to 1\n')
+  expect(JSON.parse(readFileSync(join(cwd, 'result.json'), 'utf8'))).toMatchObject({ trials: 2, valid: 2 })
 })

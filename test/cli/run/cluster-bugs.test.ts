@@ -6,7 +6,7 @@ import { afterAll, expect, it, vi } from 'vitest'
 import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial, trials } from '../run-cli.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -64,7 +64,7 @@ it('is told apart in every reporter, and stops neither the run nor --until-failu
   for (const { stdout } of outcomes) expect(stdout).toMatch(/^NOT YOUR CODE reign-restarted/m)
 })
 
-it("fails on request, and hides no finding about the user's code", LONG, async () => {
+it("fails on request, and hides no finding about the user's code", GUARD, async () => {
   const rest = `${RUN} --seeds 2 --no-report --reporter json`
   const outcomes = await each(`run right ${rest} --profile strict --checkers invariants`, `run wrong ${rest}`)
   expect(outcomes.map(({ code }) => code)).toEqual([1, 1])

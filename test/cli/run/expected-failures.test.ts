@@ -136,10 +136,8 @@ it.each([
   ['blind-check', KILL, 2, '[check-accepts-damage]'],
   ['real', KILL, 0, 'real failed as expected with never-handled'],
   ['mails', REFUSE, 0, 'mails failed as expected with handled-twice'],
-  ['counts', REFUSE, 1, 'FAIL wrong-state'],
   ['lookup', LOOKUP, 0, 'lookup failed as expected with never-handled'],
   ['older', LOOKUP, 1, 'is refused, because it does not name its call'],
-  ['swallows', 'refuse before POST /shipments', 1, "call: 'POST http://shop.example.com/shipments'"],
   ['real-odd', KILL, 1, "message: 'An order is odd.', needsFault: false"],
   ['caps', CUT, 1, "operation: 'read', needsFault: false"],
   ['wallet', CUT, 0, 'wallet failed as expected with nonlinearizable'],
@@ -147,6 +145,16 @@ it.each([
 ])('%s with %s ends with %i', async (name, scenario, code, text) => {
   expect(await run(name, scenario, '--seeds', name === 'forgets' ? '2' : '1', '--no-shrink')).toEqual({
     code,
+    text: expect.stringContaining(text),
+  })
+})
+
+it.each([
+  ['counts', REFUSE, 'FAIL wrong-state'],
+  ['swallows', 'refuse before POST /shipments', "call: 'POST http://shop.example.com/shipments'"],
+])('the entry of %s accepts no other bug', GUARD, async (name, scenario, text) => {
+  expect(await run(name, scenario, '--seeds', '1', '--no-shrink')).toEqual({
+    code: 1,
     text: expect.stringContaining(text),
   })
 })

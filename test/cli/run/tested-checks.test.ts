@@ -4,6 +4,7 @@ import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
+import { GUARD } from '../../long.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../run-cli.ts'
 
 afterAll(removeFolders)
@@ -69,9 +70,13 @@ it.each([
   ['narrow', KILL, 0, 'PASS'],
   ['asserts', CALM, 0, 'PASS'],
   ['real', CALM, 2, '[check-accepts-damage]'],
-  ['forgets', CALM, 2, 'add `narrowCheck: true` [check-accepts-damage]'],
 ])('%s with %j ends with %i', async (name, flags, code, text) => {
   expect(await run(name, flags)).toEqual({ code, text: expect.stringContaining(text) })
+})
+
+it('does not pass a check that accepts a lost result', GUARD, async () => {
+  const text = expect.stringContaining('add `narrowCheck: true` [check-accepts-damage]')
+  expect(await run('forgets', CALM)).toEqual({ code: 2, text })
 })
 
 it('gives a check that cannot fail the same reason with any number of threads', async () => {

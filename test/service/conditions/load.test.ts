@@ -11,7 +11,7 @@ import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { largeValue } from '../../../src/service/definition/feeds/large-values.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
-import { LONG } from '../../long.ts'
+import { GUARD, LONG } from '../../long.ts'
 import { reducedConditionsOf } from '../../../src/trial/users/unmet-conditions.ts'
 import { runUnder } from './run-under.ts'
 import { ofService } from '../../workloads/of-kind.ts'
@@ -114,7 +114,7 @@ it('stays below a timeout of the service, unless the stated latency exceeds it',
   expect((await runUnder(stated, { latency: 1_000 })).findings[0]).toMatchObject({ anomaly: 'no-progress' })
 })
 
-it('has no verdict on a service that refuses the field which makes a record large', LONG, async () => {
+it('has no verdict on a service that refuses the field which makes a record large', GUARD, async () => {
   const strict = sessions('none', { env: { SINK: 'strict' } })
   expect((await runUnder(strict, { recordSize: 600_000 })).verdict).toBe('unknown')
   expect((await runUnder(sessions('skips-large', TOPIC), { recordSize: 600_000 })).verdict).toBe('unknown')

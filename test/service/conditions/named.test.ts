@@ -4,7 +4,7 @@ import { amountText, DAY, MINUTE, readAmount } from '../../../src/plan/condition
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
-import { LONG } from '../../long.ts'
+import { GUARD } from '../../long.ts'
 
 const sessions = (options: Partial<ServiceOptions> = {}) =>
   defineService({
@@ -27,7 +27,7 @@ it('refuses a variant whose field is no part of a record', () => {
   expect(() => sessions({ variants: { 'shared:value.sku': false, 'shared:key': false } })).not.toThrow()
 })
 
-it('does not pass a named latency that the trial has lowered', LONG, async () => {
+it('does not pass a named latency that the trial has lowered', GUARD, async () => {
   const options = { workload: sessions(), seed: '1', seeds: 1, scenario: 'no fault' }
   await runTrials({ ...options, conditions: 'latency=100ms' })
   await expect(runTrials({ ...options, conditions: 'latency=1s' })).rejects.toThrow("latency: '1s'")

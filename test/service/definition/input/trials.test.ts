@@ -87,7 +87,7 @@ it('makes the default check of a step with the id of an earlier step', LONG, asy
   expect(result).toMatchObject({ verdict: 'valid', findings: [] })
 })
 
-it('has no verdict if the service refuses one kind of step', LONG, async () => {
+it('has no verdict if the service refuses one kind of step', GUARD, async () => {
   const steps = ['/tickets', '/missing', '/tickets'].map(path => ({ path, port: 8080, body: ticket }))
   const { result, trial } = await runWithoutFaults({ ...TICKETS, entities: [{ name: 'visit', steps }] })
   expect(trial.requests.filter(({ key }) => key === 'visit-1')).toHaveLength(2)
