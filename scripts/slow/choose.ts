@@ -17,16 +17,16 @@ function sortedBy(checks: readonly Check[], keyOf: (check: Check) => string): Ch
 }
 
 /**
- * Those that have waited longest for a pass come first. Among equals, one that has failed comes last, so that it does
- * not take the turn of one that nobody has tried, and test files stand together, so that they share a run of Vitest.
- * The slowest of them starts first, so that it does not run alone at the end.
+ * Those that nobody has tried come first. Then come those that have failed, so that the next run is not green without
+ * them, and then the oldest passes. Among equals, test files stand together, so that they share a run of Vitest, and
+ * the slowest starts first, so that it does not run alone at the end.
  */
 export function inTurn(checks: readonly Check[], table: Table): Check[] {
   const secondsOf = ({ name }: Check): number => table.get(name)?.cost?.wallSeconds ?? 0
   const slowestFirst = checks.toSorted((a, b) => secondsOf(b) - secondsOf(a))
   return sortedBy(slowestFirst, check => {
     const { passed, failed } = table.get(check.name) ?? {}
-    return [passed?.time ?? '0', failed === undefined ? 0 : 1, isTest(check) ? 0 : 1].join(' ')
+    return [failed === undefined ? (passed?.time ?? '0') : '1', isTest(check) ? 0 : 1].join(' ')
   })
 }
 

@@ -4,10 +4,12 @@
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { relative } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Command, Option } from 'commander'
 import { duration } from '../../src/base/setting-values.ts'
+import { count } from '../../src/base/text/words.ts'
 import { type Check, slowChecks } from './checks.ts'
 import { hasName, inTurn, isTest, mustWait, nextStep, sample } from './choose.ts'
 import { watchCommit } from './commit.ts'
@@ -61,9 +63,10 @@ function save(): void {
 }
 
 function chosenChecks(): Check[] {
-  const names = program.args
+  const names = program.args.map(name => relative(ROOT, name))
   const unknown = names.find(name => !checks.some(check => hasName(check, name)))
-  if (unknown !== undefined) refuse(`there is no slow check called '${unknown}'`, '--list names them')
+  if (unknown !== undefined)
+    refuse(`there is no slow check called '${unknown}'`, '--list names them; a test file needs a LONG test')
   if (names.length === 0 && Object.keys(options).length === 0)
     refuse('no checks were chosen', 'give --budget TIME, --all or names, which --list prints')
   const named = checks.filter(check => names.length === 0 || names.some(name => hasName(check, name)))
@@ -156,8 +159,7 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal, killSign
     }
     const hasSucceeded = await runTests({ ...given, checks: step })
     const isExplained = step.some(({ name }) => results.get(name)?.hasPassed === false)
-    if (!hasSucceeded && !isExplained && !signal.aborted && Date.now() < deadline)
-      problems.push('Vitest, outside the test files')
+    if (!hasSucceeded && !isExplained && !signal.aborted) problems.push('Vitest, outside the test files')
     // A worker that dies takes the files with it that it was to run next, so these get another run.
     const ended = step.filter(({ name }) => results.has(name))
     const done = hasSucceeded || ended.length === 0 ? step : ended
@@ -169,7 +171,11 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal, killSign
 }
 
 async function main(): Promise<void> {
-  if (options.update) return save()
+  if (options.update) {
+    for (const { name } of checks) if (!before.has(name)) console.log(`added ${name}`)
+    for (const name of before.keys()) if (!checks.some(check => check.name === name)) console.log(`removed ${name}`)
+    return save()
+  }
   const chosen = chosenChecks()
   if (options.list) return console.log(chosen.map(lineOf).join('\n'))
   if (process.platform !== 'linux') refuse('the slow checks need Linux', '`npx vitest run FILE` runs a file anywhere')
@@ -191,7 +197,10 @@ async function main(): Promise<void> {
     )
   const failed = [...results].filter(([, { hasPassed }]) => !hasPassed).map(([name]) => name)
   for (const name of [...failed, ...problems]) console.log(`FAILED: ${name}`)
-  console.log(`${results.size - failed.length} slow checks passed, ${failed.length + problems.length} failed`)
+  const passed = count(results.size - failed.length, 'slow check')
+  const why = interrupt.signal.aborted ? 'were interrupted' : 'were skipped or did not fit into the budget'
+  const rest = results.size < chosen.length ? `; ${chosen.length - results.size} of ${chosen.length} ${why}` : ''
+  console.log(`${passed} passed, ${failed.length + problems.length} failed${rest}`)
   process.exitCode = interrupt.signal.aborted ? 130 : Number(failed.length + problems.length > 0)
 }
 

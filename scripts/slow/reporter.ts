@@ -1,4 +1,4 @@
-/** A reporter of Vitest that sends each file's result to `run-step.ts` as the file ends, and stops at the deadline. */
+/** A reporter of Vitest that sends each file's result to `run-step.ts` as the file ends. */
 import { relative } from 'node:path'
 import type { Reporter, TestModule, Vitest } from 'vitest/node'
 import type { Result } from './table.ts'
@@ -7,9 +7,6 @@ export interface Message {
   readonly file: string
   readonly result: Result
 }
-
-/** The variable with the time, as of `Date.now`, after which the next file to end is the last. */
-export const DEADLINE = 'SLOW_TESTS_DEADLINE'
 
 const send = (file: string, result: Result): void => void process.send!({ file, result } satisfies Message)
 
@@ -27,12 +24,10 @@ function printErrors(file: TestModule): void {
 export default class Results implements Reporter {
   private readonly running = new Set<string>()
   private readonly passed = new Set<string>()
-  private isCancelled = false
   private vitest!: Vitest
 
   onInit(vitest: Vitest): void {
     this.vitest = vitest
-    vitest.onCancel(() => void (this.isCancelled = true))
   }
 
   onTestModuleQueued(file: TestModule): void {
@@ -42,8 +37,7 @@ export default class Results implements Reporter {
   onTestModuleEnd(file: TestModule): void {
     const name = file.relativeModuleId
     const state = file.state()
-    // A cancelled file skips its remaining tests, and would count as passed.
-    if (this.isCancelled || state === 'pending' || state === 'queued') return
+    if (state === 'pending' || state === 'queued') return
     this.running.delete(name)
     const { cost } = file.meta()
     if (state === 'failed') {
@@ -57,15 +51,12 @@ export default class Results implements Reporter {
       send(name, { hasPassed: true, cost })
     }
     this.takeBackPasses()
-    if (Date.now() < Number(process.env[DEADLINE])) return
-    this.isCancelled = true
-    void this.vitest.cancelCurrentRun('keyboard-input')
   }
 
   onTestRunEnd(): void {
     this.takeBackPasses()
     // The workers of these files have died.
-    if (!this.isCancelled) for (const name of this.running) send(name, { hasPassed: false })
+    for (const name of this.running) send(name, { hasPassed: false })
   }
 
   /** Vitest lets a file pass although it has left an unhandled error. */

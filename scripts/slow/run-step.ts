@@ -2,9 +2,10 @@
 import { spawn, spawnSync, type StdioOptions } from 'node:child_process'
 import { addAbortListener, once } from 'node:events'
 import { availableParallelism, devNull } from 'node:os'
+import { DEADLINE } from '../../test/setup/deadline.ts'
 import { TIMES_FILE } from '../../test/setup/processor-time.ts'
 import type { Check, Need } from './checks.ts'
-import { DEADLINE, type Message } from './reporter.ts'
+import type { Message } from './reporter.ts'
 import type { Result } from './table.ts'
 
 /** Tests spend some of their time waiting for processes. */

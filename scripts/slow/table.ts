@@ -31,10 +31,13 @@ const runOf = (commit?: string, time?: string): Run | undefined =>
 
 export function parseTable(text: string): Table {
   const lines = text.trimEnd().split(/\r?\n/).slice(1)
+  const names = new Set<string>()
   return new Map(
     lines.map((line, index) => {
       const [, name, processor, wall, ...runs] = LINE.exec(line) ?? []
       if (name === undefined) throw new Error(`line ${index + 2} of ${TABLE} is not a row of the table`)
+      if (names.has(name)) throw new Error(`line ${index + 2} of ${TABLE} repeats the row of ${name}`)
+      names.add(name)
       const cost = wall === undefined ? undefined : { processorSeconds: Number(processor), wallSeconds: Number(wall) }
       return [name, { cost, passed: runOf(runs[0], runs[1]), failed: runOf(runs[2], runs[3]) }]
     }),

@@ -55,6 +55,7 @@ describe('the table', () => {
     expect(text).toContain('\nnew\t-\t-\tnever\t-\n')
     expect(parseTable(text)).toEqual(tableOf({ new: {}, old: row }))
     expect(() => parseTable(`${text}<<<<<<< HEAD\n`)).toThrow('line 4')
+    expect(() => parseTable(`${text}old\t-\t-\tnever\t-\n`)).toThrow('repeats the row of old')
   })
 
   it('keeps the last pass and its cost after a failure, and forgets the failure after a pass', () => {
@@ -119,6 +120,11 @@ describe('the choice', () => {
     const table = tableOf({ recent: { passed: day(2) }, old: { passed: day(1) }, broken: { failed: day(3) } })
     const checks = [file('recent'), script('old'), file('broken'), script('new script'), file('new file')]
     expect(namesOf(inTurn(checks, table))).toEqual(['new file', 'new script', 'broken', 'old', 'recent'])
+  })
+
+  it('repeats a check that has failed since its pass before those that have passed', () => {
+    const table = tableOf({ old: { passed: day(1) }, broken: { passed: day(2), failed: day(3) } })
+    expect(namesOf(inTurn([file('old'), file('broken')], table))).toEqual(['broken', 'old'])
   })
 
   it('begins with the slowest of those that have waited equally long', () => {

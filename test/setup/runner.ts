@@ -5,6 +5,7 @@
 import { inject, type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
 import { forgetSecrets } from '../../src/base/secrets/secrets.ts'
 import { endWarmProcess } from '../cli/warm-process.ts'
+import { isAfterDeadline } from './deadline.ts'
 import { type Cost, startMeasuring } from './processor-time.ts'
 
 /** A test has the tags of its file, of its suites and of its own, in this order. The last one decides. */
@@ -64,6 +65,7 @@ export default class Runner extends TestRunner {
   private divide(file: RunnerTestFile): void {
     const hadTests = file.tasks.length > 0
     if (inject('dividedFiles').includes(file.name)) keepTests(file, kindOf([file.projectName]))
+    if (isAfterDeadline()) file.tasks = []
     const isEmptied = hadTests && file.tasks.length === 0
     this.config.passWithNoTests = isEmptied
     if (isEmptied) Object.assign(TestRunner.getSuiteHooks(file), { beforeAll: [], afterAll: [] })
