@@ -182,7 +182,8 @@ async function main(): Promise<void> {
 
   if (options.sample !== undefined && chosen.length === 0)
     problems.push('the sample, since no test has a recorded cost')
-  const [interrupt, kill] = [new AbortController(), new AbortController()]
+  const interrupt = new AbortController()
+  const kill = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.on(signal, () => {
       interrupt.abort()
