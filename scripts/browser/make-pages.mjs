@@ -116,8 +116,6 @@ export const TABLE = { name: 'the table', hasCause: true }
 const long = (name, minutes, operations) => ({ name, long: [minutes, operations] })
 
 export const LONG = long("a minute's trial", 1, 1_000)
-/** Making this page takes some minutes. */
-export const MILLION = long('a million trace events', 15, 18_000)
 
 const execute = promisify(execFile)
 const made = new Map()

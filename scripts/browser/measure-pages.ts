@@ -17,17 +17,18 @@ interface Browser {
 }
 interface Recipe {
   readonly name: string
+  readonly long?: readonly [minutes: number, operations: number]
 }
 const { findChromium, loadTools, startBrowser } = (await import('./tools.mjs' as string)) as {
   findChromium(): string | undefined
   loadTools(): Promise<{ puppeteer: unknown }>
   startBrowser(puppeteer: unknown, browser: string, program: string): Promise<Browser>
 }
-const { LONG, MILLION, SHRUNK, pageOf } = (await import('./make-pages.mjs' as string)) as Record<
-  'LONG' | 'MILLION' | 'SHRUNK',
-  Recipe
-> & { pageOf(recipe: Recipe, folder: string): Promise<string> }
+const { LONG, SHRUNK, pageOf } = (await import('./make-pages.mjs' as string)) as Record<'LONG' | 'SHRUNK', Recipe> & {
+  pageOf(recipe: Recipe, folder: string): Promise<string>
+}
 
+const MILLION: Recipe = { name: 'a million trace events', long: [15, 18_000] }
 const OPENINGS = 5
 
 async function medianSeconds(browser: Browser, file: string): Promise<number> {

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { nameControls, noteControls, stayOnPage } from './controls.mjs'
 import { recordDrawing } from './drawing.mjs'
 
+/** @public Knip does not see the import of `check-matrix.ts`. */
 export const WIDE = { width: 1400, height: 900 }
 export const PHONE = { width: 390, height: 800 }
 

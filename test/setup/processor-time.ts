@@ -34,7 +34,7 @@ function processorSeconds(pid = String(process.pid)): number {
 }
 
 /** @returns a function that gives the cost of this process and its descendants since this call */
-export function startClocks(): () => Cost {
+function startClocks(): () => Cost {
   const used = processorSeconds()
   const began = performance.now()
   return () => ({ processorSeconds: processorSeconds() - used, wallSeconds: (performance.now() - began) / 1000 })
