@@ -75,6 +75,8 @@ const withNewSeed = (check: Check): Check => ({ ...check, hasNewSeed: true })
 const database = (store: Need): Check => e2e(store, `stores --store ${store} --seeds 4 --repeats 2`, store, 'registry')
 const language = (name: string, need: Need): Check =>
   e2e(name, `languages --repeats 1 --rounds 8 --no-limits --only ${name}`, need, 'namespaces', 'registry')
+const libraries = (name: string, bugs: string, ...needs: Need[]): Check =>
+  e2e(`libraries-${name}`, `libraries --only ${bugs}`, ...needs, 'registry')
 const onRealBrokers = (part: string, ...flags: string[]): Check =>
   e2e(`real-brokers-${part}`, ['kafka --parts', part, ...flags].join(' '), 'java', 'registry')
 
@@ -134,7 +136,10 @@ const SCRIPTS: readonly Check[] = [
   script('conformance', 'conform --conversations 90', 'java', 'registry'),
   script('conformance-zookeeper', 'conform --metadata zookeeper --conversations 40', 'java', 'registry'),
   e2e('clients', 'clients --one-each', 'java', 'python', 'go', 'kcat', 'registry'),
-  e2e('libraries', 'libraries', 'python', 'go', 'registry'),
+  libraries('librdkafka', 'librdkafka-4249', 'python'),
+  libraries('franz-go', 'franz-go-1217', 'go'),
+  libraries('platformatic', 'platformatic-223'),
+  libraries('aimed', 'kafkajs-1384 librdkafka-4637 kafka-python-1853', 'python'),
   e2e('advice', 'advice', 'java', 'python', 'go', 'namespaces', 'registry'),
   e2e('fleet', 'fleet --trials 120 --defect KAFKA-13790', 'redis', 'openssl'),
   e2e('browser', 'browser', 'browsers', 'registry'),

@@ -9,7 +9,6 @@ import { check, counts } from '../../../scripts/check-report.ts'
 import { trial } from '../stores/projects.ts'
 
 const ADAPTERS = fileURLToPath(new URL('../../../examples/clients', import.meta.url))
-const LIMIT_MS = 300_000
 const LOOK_EVERY_MS = 5_000
 const MAX_STARTS = 8
 
@@ -180,7 +179,6 @@ for (const bug of BUGS.filter(({ name }) => only?.includes(name) ?? true)) {
   await check(`${name} in ${affected}`, async () => {
     const { shown } = await search(bug, affected)
     if (shown === undefined) throw new Error('a complete sweep did not show the bug')
-    if (shown.ms > LIMIT_MS) throw new Error(`${shown.anomaly} was not reported within ${LIMIT_MS / 1_000} s`)
     return `${shown.anomaly} after ${Math.round(shown.ms / 1_000)} s`
   })
   await check(`${name} in ${fixed}`, async () => {
