@@ -37,7 +37,8 @@ export const MONGODB: StoreCases = {
         file: 'counter.js',
         from: ', isCounted: false',
         to: '',
-        anomaly: 'handled-twice',
+        // The repeat leaves no second document, but a count that is too high.
+        anomaly: 'wrong-state',
       },
     },
     {
