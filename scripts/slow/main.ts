@@ -115,7 +115,10 @@ function recorder(): (name: string, result: Result) => void {
 
 async function runChecks(chosen: readonly Check[], signal: AbortSignal, killSignal: AbortSignal): Promise<void> {
   // An interrupt that has come during a synchronous call shows only after a turn of the event loop.
-  const wasInterrupted = async (): Promise<boolean> => (await sleep(1), signal.aborted)
+  async function wasInterrupted(): Promise<boolean> {
+    await sleep(1)
+    return signal.aborted
+  }
   const { budget } = options
   const millis = budget === undefined ? Infinity : orRefuse(() => duration('--budget', budget), 'see --help')
   const deadline = Date.now() + millis
@@ -127,8 +130,10 @@ async function runChecks(chosen: readonly Check[], signal: AbortSignal, killSign
     console.log(`-- ${results.size} of ${chosen.length}, ${outcome}: ${name}`)
   }
   // Otherwise the first check would pay for the build, and a build that fails would fail them all.
-  if (spawnSync(process.execPath, ['scripts/build.mjs'], { stdio: 'inherit' }).status !== 0)
-    return void ((await wasInterrupted()) || problems.push('the build'))
+  if (spawnSync(process.execPath, ['scripts/build.mjs'], { stdio: 'inherit' }).status !== 0) {
+    if (!(await wasInterrupted())) problems.push('the build')
+    return
+  }
 
   const scripts = new Set<Promise<unknown>>()
   for (let queue = chosen; !signal.aborted;) {

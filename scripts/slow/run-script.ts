@@ -18,7 +18,7 @@ function secondsOfChildren(times: string): number {
 }
 
 /**
- * Prints the output when the script has ended, so that it does not mix with that of the others.
+ * Buffers the output until the script exits, so that the lines of concurrent scripts are not interleaved.
  * @param limitMs a script that hangs would otherwise keep all test files from their turns
  */
 export async function runScript(

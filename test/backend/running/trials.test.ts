@@ -123,7 +123,7 @@ it('the relay keeps the order of responses, also if it answers a request itself'
   expect(answered).toEqual(asked)
 })
 
-/** Sends a record to the topic `other`, or prints the end of each topic that is not internal. */
+/** Sends a record to the topic `other`, or prints the offsets of each topic that is not internal. */
 const OTHER_CLIENT = `const { Kafka } = require(${JSON.stringify(join(PACKAGE, 'node_modules/kafkajs'))})
 const kafka = new Kafka({ brokers: process.env.KAFKA_BOOTSTRAP_SERVERS.split(','), logLevel: 0 })
 async function send(producer) {
@@ -132,8 +132,10 @@ async function send(producer) {
 }
 async function print(admin) {
   await admin.connect()
-  for (const topic of await admin.listTopics())
-    if (!topic.startsWith('__')) console.log(topic, (await admin.fetchTopicOffsets(topic)).map(({ low, high }) => low + ' to ' + high).join())
+  for (const topic of await admin.listTopics()) {
+    if (topic.startsWith('__')) continue
+    for (const { low, high } of await admin.fetchTopicOffsets(topic)) console.log(topic, low, 'to', high)
+  }
 }
 (process.argv[2] === 'send' ? send(kafka.producer()) : print(kafka.admin())).then(() => process.exit())`
 
